@@ -18,7 +18,7 @@ const DEFERRED = [
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
   'sql/executor/aggregate/window.ts',
-  'sql/executor/scan/outer-equalities.ts',
+  'sql/executor/scan/sought.ts',
   'sql/executor/scan/passing-index.ts',
   'sql/executor/scan/sample.ts',
   'sql/executor/set-op.ts',

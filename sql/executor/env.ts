@@ -32,6 +32,8 @@ export interface CompileEnv {
   readonly gathered?: Plan
   /** Of this plan's rows nothing is read but by these expressions: a scan need not decode what only its filter asks for. */
   readonly projected?: { readonly plan: Plan; readonly by: readonly Expression[] }
+  /** Its outer rows count only if they have a partner. Where its inner rows are few, the execution keeps them under `innerKeys`. */
+  readonly probing?: Extract<Plan, { kind: 'hash-join' | 'merge-join' }>
   /** The door of the executor, handed down so that subplans in expressions can be compiled below it. */
   readonly compilePlan: (plan: Plan, env: CompileEnv) => Operator
 }

@@ -19,7 +19,7 @@ import type { CompileEnv } from './env.ts'
 import { compilePredicate } from './expression/compile.ts'
 import { CodeWriter } from './expression/generate.ts'
 import { findSource } from './hashing.ts'
-import { keepHashed } from './join/hash-join.ts'
+import { keepHashed, probingEnv } from './join/hash-join.ts'
 import { rowJoiner } from './join/join-row.ts'
 import type { KeepInner, KeptInner, Partners } from './join/kept.ts'
 import { keepAll, nulls, unmatched } from './join/nested-loop.ts'
@@ -61,9 +61,12 @@ export function compileRowLoop<S>(plan: Plan, env: CompileEnv, body: RowBody, pa
   const joins = stages.filter((stage) => stage.kind !== 'filter')
   const keepers = new Map(joins.map((join): [Plan, KeepInner] => [join, keeperOf(join, env)]))
   const fusedBody = (w: CodeWriter) => writeStages(w, env, stages, body, !('filter' in bottom && bottom.filter))
-  const scan = isScan(bottom, env) ? compileScanLoop<Fused<S>>(bottom, env, fusedBody) : undefined
+  const scan = isScan(bottom, env)
+    ? compileScanLoop<Fused<S>>(bottom, probingEnv(stages[0], env), fusedBody)
+    : undefined
   let operator = scan === undefined ? env.compilePlan(bottom, env) : undefined
-  const rowsAtBottom = (x: Execution): Steps => (operator ??= env.compilePlan(bottom, env)).run(x)
+  const rowsAtBottom = (x: Execution): Steps =>
+    (operator ??= env.compilePlan(bottom, probingEnv(stages[0], env))).run(x)
   const overBottom = batchLoop<Fused<S>>(env, (w) => writeStages(w, env, stages, body, true))
   const overTop = batchLoop<S>(env, (w) => body(w, true))
 

@@ -25,6 +25,7 @@ const GROUPED =
 
 test.each([
   GROUPED,
+  'select array(select l.id from orders p join lines l on l.order_id = p.id where p.id in (o.id, o.id + 1)) from orders o',
   'select * from orders o left join lateral (select id from lines where order_id = o.id offset 1) l on true',
   'update orders o set id = (select min(id * o.id) / o.id from lines where order_id = o.id)',
 ])('not for each row: %s', async (statement) => {

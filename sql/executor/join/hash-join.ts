@@ -44,8 +44,18 @@ const PARTS = 16
 /** Parts of parts of parts: rows that still do not fit then share one key, and are joined as they are. */
 const DEPTH_MAX = 4
 
+/** The partners of so many rows may be looked up (scan/sought.ts). */
+const SOUGHT_ROWS_MAX = 1024
+const keepsOuterRows = ({ join }: HashJoin): boolean => join === 'left' || join === 'full' || join === 'anti'
+
+/** For the outer side of this plan, which runs after `keepHashed`. */
+export const probingEnv = (plan: Plan | undefined, env: CompileEnv): CompileEnv =>
+  env.isRescanned === true && plan?.kind === 'hash-join' && !keepsOuterRows(plan) && !plan.nullAware
+    ? { ...env, probing: plan }
+    : env
+
 export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
-  const outer = env.compilePlan(plan.outer, env)
+  const outer = env.compilePlan(plan.outer, probingEnv(plan, env))
   const keep = keepHashed(plan, env)
   return {
     *run(x) {
@@ -55,6 +65,17 @@ export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
 }
 
 export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
+  const keep = compileInner(plan, env)
+  if (probingEnv(plan, env) === env) return keep
+  return function* (x) {
+    const kept = yield* keep(x)
+    const rows = kept.partners?.rows
+    x.kept.set(plan.innerKeys, rows !== undefined && rows.length <= SOUGHT_ROWS_MAX ? rows : undefined)
+    return kept
+  }
+}
+
+function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
   const inner = env.compilePlan(plan.inner, env)
   const outerWidth = plan.outer.columns.length
   const innerWidth = plan.inner.columns.length
@@ -67,7 +88,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
   /** Whether there is a partner is all that is asked: one row a key is enough. */
   const onePerKey = outerOnly && on === undefined
   const differing = differingColumns(plan, env.catalog)
-  const keepsOuter = join === 'left' || join === 'full' || join === 'anti'
+  const keepsOuter = keepsOuterRows(plan)
   const keepsInner = join === 'right' || join === 'full' || join === 'right-anti'
   const innerOnly = join === 'right-semi' || join === 'right-anti'
   const innerNulls = nulls(innerWidth)

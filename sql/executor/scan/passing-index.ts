@@ -13,8 +13,8 @@ import { RowList } from '../../vector/row-list.ts'
 import { BATCH_ROWS, type Execution, Pause, SLICE_OVER } from '../operator.ts'
 import { nextRows } from '../pace.ts'
 import { isOfValue } from './bound-value.ts'
-import type { OuterEquality } from './outer-equalities.ts'
 import type { LoopBody, Pages } from './scan.ts'
+import type { Sought } from './sought.ts'
 
 /** Nothing is built for fewer scans, or before they have read so many rows. */
 const SCANS_MIN = 16
@@ -112,11 +112,11 @@ type LoopOf = <S>(body: LoopBody) => { bind(x: Execution): (page: Page, state: S
 /** Gives the pages of one run. `scan`: those of the whole table. */
 export type PassingIndex = (x: Execution, scan: () => Pages) => Pages
 
-export function passingIndex(equalities: readonly OuterEquality[], rows: Span, loopOf: LoopOf): PassingIndex {
+export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): PassingIndex {
   const body: LoopBody = (w) => {
     w.lines.push('keyFrom = o + 16; keyTo = at')
     let hash = '0'
-    for (const { key, hashKey } of equalities) {
+    for (const { key, hashKey } of sought.keys) {
       const value = w.value(key)
       w.lines.push(`if (${value} === null) continue`)
       hash = `${w.bind(mixed)}(${hash}, ${w.bind(hashKey)}(${value}))`
@@ -165,33 +165,31 @@ export function passingIndex(equalities: readonly OuterEquality[], rows: Span, l
     }
   }
 
-  /** Null: no row is equal. Undefined: a scan has to tell. */
-  function wantedHash(x: Execution): number | null | undefined {
-    let hash = 0
+  /** Undefined: a scan has to tell. */
+  function soughtHashes(x: Execution): number[] | undefined {
     try {
-      for (const { value, hashKey } of equalities) {
-        const given = value(x)
-        if (given === null) return null
-        hash = mixed(hash, hashKey(given))
-      }
+      return sought
+        .values(x)
+        ?.filter((row) => !row.includes(null))
+        .map((row) => sought.keys.reduce((hash, { hashKey }, at) => mixed(hash, hashKey(row[at]!)), 0))
     } catch (error) {
       if (isOfValue(error)) return undefined
       throw error
     }
-    return hash
   }
 
   /** Undefined: a scan is better. */
   function proposed(x: Execution, { entries, common, indexedRows }: State): Pages | undefined {
-    const hash = wantedHash(x)
-    if (hash === null) return { next: () => undefined, close() {} }
-    if (hash === undefined || common.has(hash)) return undefined
+    const hashes = soughtHashes(x)
+    if (hashes === undefined || hashes.some((hash) => common.has(hash))) return undefined
     const places: number[] = []
-    for (let at = entries!.find(hash); at >= 0; at = entries!.find(hash, at)) {
-      if (places.push(at) * SCANNED_ROWS.fetched <= indexedRows) continue
-      common.add(hash)
-      return undefined
-    }
+    for (const hash of new Set(hashes))
+      for (let at = entries!.find(hash); at >= 0; at = entries!.find(hash, at)) {
+        if (places.push(at) * SCANNED_ROWS.fetched <= indexedRows) continue
+        if (hashes.length === 1) common.add(hash)
+        return undefined
+      }
+    if (hashes.length > 1) places.sort((a, b) => a - b)
     let from = 0
     return {
       next(most) {

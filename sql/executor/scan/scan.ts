@@ -78,9 +78,9 @@ import { compileBitmap } from './bitmap.ts'
 import { boundValue, isOfValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
 import { IndexPages, type IndexSource, indexWay, keysIn, NARROW_ROWS_MIN, rowsOfKeys } from './index-pages.ts'
-import { outerEqualities } from './outer-equalities.ts'
 import { type PassingIndex, passingIndex } from './passing-index.ts'
 import { withSmallTable } from './small-table.ts'
+import { soughtBy } from './sought.ts'
 import type { Searching } from './term-search.ts'
 
 export type ScanPlan = Extract<Plan, { kind: 'seq-scan' | 'index-scan' | 'bitmap-scan' }>
@@ -164,11 +164,11 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
 
 /** Undefined: the scan does not look for the partners of outer rows. */
 function passingOf(plan: ScanPlan, asked: Expression | undefined, env: CompileEnv): PassingIndex | undefined {
-  if (plan.kind !== 'seq-scan' || asked === undefined || env.isRescanned !== true) return undefined
-  const equalities = outerEqualities(asked, env)
-  if (equalities.length === 0) return undefined
+  if (plan.kind !== 'seq-scan' || env.isRescanned !== true) return undefined
+  const sought = soughtBy(plan, asked, env)
+  if (sought === undefined) return undefined
   const all = new ScanSource({ ...plan, filter: undefined }, env)
-  return passingIndex(equalities, rowSpan(env.catalog.databaseOid, all.table), (body) => all.loop(body))
+  return passingIndex(sought, rowSpan(env.catalog.databaseOid, all.table), (body) => all.loop(body))
 }
 
 /** The subqueries that have one value for all rows, where nothing else keeps an expression out of a page's loop. */

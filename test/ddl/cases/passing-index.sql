@@ -12,6 +12,14 @@ select sum((select max(l.id + o.id) from l where l.o = o.k and l.n < (select max
 select sum(cardinality(array(select 1 from l where l.n <> 0 and l.id / l.n = o.id))) from o;
 select sum(cardinality(array(select 1 from l where l.n + o.id < 150 and l.id = 1000 / (180 - o.id) + 0 + 0))) from o;
 select sum(cardinality(array(select 1 from l where l.id = 1000 / (180 - o.id)))) from o;
+create table big as select g as id, nullif(g % 3000, 5) as l, 'name ' || g % 2000 as name from generate_series(1, 6000) g;
+analyze;
+select sum((select sum(big.id * o.id) from l join big on big.l = l.id where l.o = o.k)) from o;
+select sum((select count(*) + o.id from l left join big on big.l = l.id and big.name = l.name where l.o = o.k)) from o;
+select sum((select count(*) + o.id from big left join l on big.l = l.id and l.o = o.k)) from o where id < 40;
+select sum(cardinality(array(select l.id from l where l.o = o.k and not exists (select from big where big.l = l.id)))) from o;
+select count(*) from o where exists (select from o p where p.id = o.k + 1 and p.id * 30 in (select l from big)) or id = 1;
+with recursive chain (id) as (select 6 union all select big.id + 1 from chain join big on big.l = chain.id where chain.id < 200) select count(*), sum(id) from chain;
 create collation blind (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
 select sum(cardinality(array(select 1 from l where l.name = o.name collate blind))) from o where id < 60;
 begin;

@@ -1,0 +1,93 @@
+/**
+ * What a scan that runs again and again is run for, as far as equal values have equal hashes: rows that its filter calls equal to
+ * something of an outer row, or else the partners of the few rows that the join right above it has hashed.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
+import { CONFLICT, commonCollation } from '../../plan/collation.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
+import { OID } from '../../types/oids.ts'
+import type { Row } from '../../types/value.ts'
+import { isVolatileExpression } from '../effects.ts'
+import type { CompileEnv } from '../env.ts'
+import { compileRow } from '../expression/compile.ts'
+import { domainRules } from '../expression/domain.ts'
+import { type HashKey, isIdentical, sameHash } from '../hashing.ts'
+import type { Execution } from '../operator.ts'
+
+export interface Sought {
+  /** Over the scan's rows. */
+  readonly keys: readonly { readonly key: Expression; readonly hashKey: HashKey }[]
+  /** No row counts whose keys are not among these. Undefined: any may. */
+  values(x: Execution): readonly Row[] | undefined
+}
+
+interface Equality {
+  readonly key: Expression
+  readonly value: Expression
+  readonly hashKey: HashKey
+}
+
+/** Besides those whose equal values are identical. */
+const HASHED_TYPES: ReadonlySet<number> = new Set([
+  OID.numeric,
+  OID.bpchar,
+  OID.bytea,
+  OID.float4,
+  OID.float8,
+  OID.jsonb,
+  OID.inet,
+])
+const EQUAL = 3
+
+export function soughtBy(scan: Plan, filter: Expression | undefined, env: CompileEnv): Sought | undefined {
+  // Its calls would be missed for the rows that are passed over.
+  if (filter !== undefined && isVolatileExpression(filter, env.catalog)) return undefined
+  const own = filter === undefined ? [] : equalitiesIn(filter, env)
+  const join = own.length === 0 && env.probing?.outer === scan ? env.probing : undefined
+  const keys =
+    join?.outerKeys.flatMap((key, at) => {
+      const value = join.innerKeys[at]!
+      return [key, value].every((e) => isMadeOf(e, 'column', env))
+        ? hashable(key, value, key.type, value.type, env)
+        : []
+    }) ?? own
+  if (keys.length === 0) return undefined
+  const values = compileRow(
+    keys.map(({ value }) => value),
+    env,
+  )
+  const rows = (x: Execution) =>
+    join === undefined ? [[]] : (x.kept.get(join.innerKeys) as readonly Row[] | undefined)
+  return { keys, values: (x) => rows(x)?.map(values.bind(x)) }
+}
+
+function equalitiesIn(e: Expression, env: CompileEnv): Equality[] {
+  if (e.kind === 'and') return e.args.flatMap((arg) => equalitiesIn(arg, env))
+  if (e.kind !== 'call' || e.operator === undefined || !isPure(e, env)) return []
+  const operator = env.catalog.operator(e.operator)
+  if (operator?.name !== '=' || env.catalog.btreeStrategy(e.operator)?.strategy !== EQUAL) return []
+  const key = e.args.find((arg) => isMadeOf(arg, 'column', env))
+  const value = e.args.find((arg) => isMadeOf(arg, 'outer', env))
+  return key === undefined || value === undefined ? [] : hashable(key, value, operator.left, operator.right, env)
+}
+
+function hashable(key: Expression, value: Expression, left: Oid, right: Oid, { catalog }: CompileEnv): Equality[] {
+  const collation = commonCollation([key, value])
+  if (collation === CONFLICT || !hasByteEquality(catalog, collation)) return []
+  const hashKey = isIdentical(left) || HASHED_TYPES.has(left) ? sameHash(catalog, left, right) : undefined
+  return hashKey === undefined ? [] : [{ key, value, hashKey }]
+}
+
+const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: CompileEnv): boolean =>
+  some(whole, (e) => e.kind === kind) && !some(whole, (e) => e.kind !== kind && !isPure(e, env))
+
+/** Of this node alone: nobody can tell how often it is computed. */
+function isPure(e: Expression, { catalog }: CompileEnv): boolean {
+  if (e.kind === 'relabel') return domainRules(catalog, e.type) === undefined
+  if (e.kind !== 'call') return e.kind === 'const' || e.kind === 'param' || e.kind === 'coalesce'
+  const row = catalog.function(e.function)
+  return row?.volatility === 'i' && row.body === undefined
+}
