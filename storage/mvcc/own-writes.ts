@@ -23,6 +23,8 @@ export const isOwnRow = (page: Uint8Array, offset: number): boolean =>
   u32(page, offset + 12) === OWN_HIGH && u32(page, offset + 8) === OWN_LOW
 
 const PAGE_BYTES = 256 << 10
+/** Hidden entries that are passed in one go: an UPDATE's subquery may want one row, with all that it has written lying beyond. */
+const SEARCHED_MAX = 16
 const INITIAL_BYTES = 8 << 10
 
 /** A page being put together from stored rows and buffered entries. */
@@ -173,6 +175,8 @@ class MergingScanner implements Scanner {
   /** The last key of the buffer that was dealt with. */
   #passed: Key | undefined
   #ownEnded = false
+  /** The entry at hand came after the scan began: it only marks how far the buffer has been searched. */
+  #isHidden = false
   /** The stored page being walked, and where. */
   #page: Page | undefined
   #offset = 0
@@ -206,7 +210,7 @@ class MergingScanner implements Scanner {
       const page = this.#page ?? this.#nextPage(rows)
       if (page === undefined) {
         if (own === undefined) break
-        if (!writes.isRemoval(own)) out.addOwn(writes, own)
+        if (!this.#isHidden && !writes.isRemoval(own)) out.addOwn(writes, own)
         passed = own
         own = this.#stepOwn()
         continue
@@ -225,15 +229,16 @@ class MergingScanner implements Scanner {
         count++
       }
       if (count > 0) out.addStored(page.buffer, start, end, count)
-      if (order === 0 && out.count < rows && this.#isBeneath?.(rowKey(page.buffer, end)) === true) {
+      const isReplaced = order === 0 && !this.#isHidden
+      if (isReplaced && out.count < rows && this.#isBeneath?.(rowKey(page.buffer, end)) === true) {
         const { buffer } = page
         const next = nextRow(buffer, end)
         out.addAs(beneath(rowKey(buffer, end)), rowTimestamp(buffer, end), buffer, valueStart(buffer, end), next)
         // The own one comes next, before whatever is stored behind.
         end = next
       } else if (own !== undefined && order >= 0 && out.count < rows) {
-        if (!writes.isRemoval(own)) out.addOwn(writes, own)
-        if (order === 0) end = nextRow(page.buffer, end)
+        if (!this.#isHidden && !writes.isRemoval(own)) out.addOwn(writes, own)
+        if (isReplaced) end = nextRow(page.buffer, end)
         passed = own
         own = this.#stepOwn()
       }
@@ -269,14 +274,15 @@ class MergingScanner implements Scanner {
     return this.#visible(this.#reverse ? this.#writes.previous(this.#position) : this.#writes.next(this.#position))
   }
 
-  /** The first entry from here on that lies in the span and was there when the scan began. */
+  /** The first entry from here on that lies in the span and was there when the scan began, or a hidden one on the way. */
   #visible(from: number | undefined): number | undefined {
     const writes = this.#writes
-    for (let entry = from; entry !== undefined; ) {
+    for (let entry = from, left = SEARCHED_MAX; entry !== undefined; left--) {
       if (this.#reverse ? writes.compareEntry(entry, this.#from) < 0 : writes.compareEntry(entry, this.#to) >= 0)
         return undefined
       const old = writes.asOf(entry, this.#top)
-      if (old !== undefined) return old
+      this.#isHidden = old === undefined
+      if (old !== undefined || left === 0) return old ?? entry
       entry = this.#reverse ? writes.previous(this.#position) : writes.next(this.#position)
     }
     return undefined
