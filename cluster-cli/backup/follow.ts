@@ -103,12 +103,14 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
     const { piece, clock } = rows[0]!
     return { piece, timing: timekeeper.answered(askedMs, clock * 1000, timestamp(piece.readDoubleLE(8))) }
   }
-  const { store, first } = (await goOn(archive, client, next, say)) ?? (await begin(archive, client, next, say))
+  const resumed = await goOn(archive, client, next, say)
+  const { store, first } = resumed ?? (await begin(archive, client, next, say))
   const writer = new ChangeWriter(archive.folder, store)
   let written = timestamp(first.piece.readDoubleLE(0))
   /** Of the last frame; undefined while that one awaits its end. */
   let last: Timing | undefined = first.timing
-  const from = last.clocks === 'agree' ? showMoment(written) : showTime(Date.now())
+  // No time before the end of the first backup can be restored.
+  const from = resumed !== undefined && last.clocks === 'agree' ? showMoment(written) : showTime(Date.now())
   say(`every commit from ${from} on is kept in ${archive.folder}; Ctrl+C ends it`)
   try {
     for (let answer = first; ; ) {
