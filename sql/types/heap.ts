@@ -17,6 +17,7 @@ import { sqlError } from './error.ts'
 
 const REFUSED_FROM = 0.8
 const TIGHT_FROM = 0.3
+const SCARCE_FROM = 0.5
 const TAKEN_UP_TO = 0.75
 /** The limit includes what young objects have; they do not stay there. */
 const YOUNG_BYTES = 48 * 2 ** 20
@@ -65,14 +66,16 @@ export function hasRoomFor(bytes: number): boolean {
   return false
 }
 
-let isTight = false
+let shareUsed = 0
 /** As it was last checked: whoever can do without holding wide rows had better. */
-export const isHeapTight = (): boolean => isTight
+export const isHeapTight = (): boolean => shareUsed > TIGHT_FROM
+/** Tighter still: what might be shared has to count as if it were not. */
+export const isHeapScarce = (): boolean => shareUsed > SCARCE_FROM
 
 /** `wanted`: the bytes of what is about to be made in one go. */
 export function checkHeap(wanted = 0): void {
   const { used: present, limit } = measureHeap()
-  isTight = present > TIGHT_FROM * limit
+  shareUsed = present / limit
   const used = present + wanted
   if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
   if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()

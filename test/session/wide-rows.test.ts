@@ -134,3 +134,22 @@ test.each([
   },
   120_000,
 )
+
+test.each([
+  ['are equal', `select upper(repeat('x', length(body))) as wide from pages`],
+  ['lie in arrays', 'select array[to_jsonb(body)] as wide from pages'],
+])(
+  'documents are weighed when they %s',
+  async (_, query) => {
+    const sorted = `select * from (${query} offset 0) each order by random() offset 0`
+    expect(await answer(`select count(wide)::int from (${sorted}) sorted`)).toBe(PAGES)
+  },
+  120_000,
+)
+
+test('documents that come one by one are weighed', async () => {
+  await client.query('begin; declare single scroll cursor for select to_jsonb(body) from pages order by id')
+  for (let moved = 0; moved < PAGES; moved++) await client.query('move 1 in single')
+  expect(await answer('fetch prior from single')).toHaveLength(LENGTH)
+  await client.query('rollback')
+}, 120_000)

@@ -5,7 +5,7 @@
  * PostgreSQL, and a batch is a number of rows. Once it is tight, both go by the bytes that a row does not share with its neighbour.
  */
 import { sqlError } from '../../types/error.ts'
-import { isHeapTight } from '../../types/heap.ts'
+import { isHeapScarce, isHeapTight } from '../../types/heap.ts'
 import { ArrayValue, Jsonb, RecordValue, type Row, SparseVector, TsVector, type Value } from '../../types/value.ts'
 import type { Execution, RowBatch } from '../operator.ts'
 
@@ -44,14 +44,19 @@ export function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) =
 }
 
 /** Of a value that is nobody else's. */
-export const heldBytes = (value: Value): number =>
-  isHeapTight() && (value instanceof Jsonb || value instanceof TsVector) ? value.weight : valueBytes(value)
+export function heldBytes(value: Value): number {
+  if (typeof value !== 'object' || !isHeapTight()) return valueBytes(value)
+  if (value instanceof ArrayValue) return 80 + ROW_BYTES + sampled(value.elements, heldBytes)
+  if (value instanceof RecordValue) return 60 + heldRowBytes(value.values)
+  return value instanceof Jsonb || value instanceof TsVector ? value.weight : valueBytes(value)
+}
 export const heldRowBytes = (row: Row): number => ROW_BYTES + unsharedBytes(row, undefined)
 
 export function unsharedBytes(row: Row, neighbour: Row | undefined): number {
   let bytes = 0
   for (let i = 0; i < row.length; i++) {
-    if (row[i] !== neighbour?.[i]) bytes += heldBytes(row[i]!)
+    // Nothing tells one string from an equal copy.
+    if ((isHeapScarce() && typeof row[i] === 'string') || row[i] !== neighbour?.[i]) bytes += heldBytes(row[i]!)
   }
   return bytes
 }
@@ -62,7 +67,7 @@ export const ownBytes = (batch: RowBatch, before?: Row): number =>
 
 /** Of a single row it is not known what it shares. */
 export const batchBytes = (batch: RowBatch): number =>
-  Math.max(sampled(batch, rowBytes), isHeapTight() && batch.length > 1 ? ownBytes(batch) : 0)
+  Math.max(sampled(batch, rowBytes), (batch.length > 1 ? isHeapTight() : isHeapScarce()) ? ownBytes(batch) : 0)
 
 const BATCH_BYTES = 4 << 20
 /** Whether a batch in the making is to be handed on: it has `rows`, or too many that are as wide as its last. */

@@ -4,6 +4,7 @@
  * recursive query ends.
  */
 
+import { checkHeap } from '../../types/heap.ts'
 import type { Row } from '../../types/value.ts'
 import { BATCH_ROWS, type Execution, type MutableRow, Pause, type RowBatch, type Steps } from '../operator.ts'
 import { batchBytes, outgrowsHeap, unsharedBytes } from './memory.ts'
@@ -11,6 +12,7 @@ import { type BatchReader, READ_BYTES, SpillFile } from './spill.ts'
 
 /** Of a file, the place of one in so many rows is known; of more where they are wide. */
 const PAGE_ROWS = 256
+const UNCHECKED_BATCHES = 32
 
 export class RowStore {
   count = 0
@@ -28,6 +30,8 @@ export class RowStore {
   }
   /** The store owns the batch from now on. */
   add(batch: RowBatch): void {
+    // It may be filled by many statements, each too short to look.
+    if (this.#file === undefined && (this.#batches.length + 1) % UNCHECKED_BATCHES === 0) checkHeap()
     this.count += batch.length
     this.#bytes += batchBytes(batch)
     if (this.#file === undefined && this.#bytes <= this.#x.workMemBytes) this.#batches.push(batch)
