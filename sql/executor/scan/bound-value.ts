@@ -32,5 +32,5 @@ export function boundValue(e: Expression, env: CompileEnv): (x: Execution) => Va
 }
 const NO_ROW: readonly Value[] = []
 
-/** An error for what a value is, such as a division by zero. */
-export const isOfValue = (error: unknown): boolean => error instanceof SqlError && error.code.startsWith('2')
+/** An error for what a value is: a division by zero, NaN as an integer, a bad tsquery, too long a result. */
+export const isOfValue = (error: unknown): boolean => error instanceof SqlError && /^(2|3|0A|42|54|XX)/.test(error.code)

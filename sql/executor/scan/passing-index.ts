@@ -20,7 +20,9 @@ import type { Sought } from './sought.ts'
 const SCANS_MIN = 16
 const SCANNED_ROWS_MIN = 50_000
 /** So many rows are scanned in the time in which one is indexed, or fetched. */
-const SCANNED_ROWS = { indexed: 8, fetched: 64 }
+const SCANNED_ROWS = { indexed: 8, fetched: 200 }
+/** So many are fetched of a table of any size, and are found again in no time. */
+const FEW_ROWS = 8
 /** All such indexes of an execution may take so many times work_mem. They lie outside the heap. */
 const WORK_MEMS = 16
 /** Besides its key: where that lies, its hash, its successor, and its share of the buckets. */
@@ -36,6 +38,8 @@ class Entries {
   /** Chains of places plus one, in the order of the keys. */
   #first = new Int32Array(0)
   #next = new Int32Array(0)
+  /** What `find` has answered for common hashes. */
+  readonly #found = new Map<number, readonly number[]>()
 
   get bytes(): number {
     return this.keys.starts[this.keys.count]! + ENTRY_BYTES * this.keys.count
@@ -64,11 +68,20 @@ class Entries {
     }
   }
 
-  /** The next place with this hash, or the first; -1: there is none. */
-  find(hash: number, after?: number): number {
-    let at = (after === undefined ? this.#first[hash & (this.#first.length - 1)]! : this.#next[after]!) - 1
-    while (at >= 0 && this.#hashes[at] !== hash) at = this.#next[at]! - 1
-    return at
+  /** The places with this hash, or more than `most` of them, which is always the same number. */
+  find(hash: number, most: number): readonly number[] {
+    const known = this.#found.get(hash)
+    if (known !== undefined) return known
+    const places: number[] = []
+    let passed = 0
+    for (
+      let at = this.#first[hash & (this.#first.length - 1)]! - 1;
+      at >= 0 && places.length <= most;
+      at = this.#next[at]! - 1, passed++
+    )
+      if (this.#hashes[at] === hash) places.push(at)
+    if (passed > 8 * FEW_ROWS) this.#found.set(hash, places)
+    return places
   }
 }
 
@@ -83,8 +96,6 @@ interface State {
   /** Where building goes on. */
   from: Key
   entries: Entries | undefined
-  /** Hashes of so many rows that a scan is quicker. */
-  readonly common: Set<number>
 }
 
 /** Nothing is written while a piece of a plan runs. */
@@ -115,6 +126,7 @@ export type PassingIndex = (x: Execution, scan: () => Pages) => Pages
 export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): PassingIndex {
   const body: LoopBody = (w) => {
     w.lines.push('keyFrom = o + 16; keyTo = at')
+    for (const guard of sought.guards) w.condition(guard, 'continue')
     let hash = '0'
     for (const { key, hashKey } of sought.keys) {
       const value = w.value(key)
@@ -179,17 +191,13 @@ export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): Passin
   }
 
   /** Undefined: a scan is better. */
-  function proposed(x: Execution, { entries, common, indexedRows }: State): Pages | undefined {
+  function proposed(x: Execution, { entries, indexedRows }: State): Pages | undefined {
     const hashes = soughtHashes(x)
-    if (hashes === undefined || hashes.some((hash) => common.has(hash))) return undefined
-    const places: number[] = []
-    for (const hash of new Set(hashes))
-      for (let at = entries!.find(hash); at >= 0; at = entries!.find(hash, at)) {
-        if (places.push(at) * SCANNED_ROWS.fetched <= indexedRows) continue
-        if (hashes.length === 1) common.add(hash)
-        return undefined
-      }
-    if (hashes.length > 1) places.sort((a, b) => a - b)
+    if (hashes === undefined) return undefined
+    const most = FEW_ROWS + indexedRows / SCANNED_ROWS.fetched
+    const lists = Array.from(new Set(hashes), (hash) => entries!.find(hash, most))
+    if (lists.reduce((sum, { length }) => sum + length, 0) > most) return undefined
+    const places = lists.length === 1 ? lists[0]! : lists.flat().sort((a, b) => a - b)
     let from = 0
     return {
       next(most) {
@@ -213,7 +221,6 @@ export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): Passin
       ...counts,
       from: rows.from,
       entries: undefined,
-      common: new Set(),
     }
     x.kept.set(body, state)
     return state

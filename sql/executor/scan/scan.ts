@@ -105,7 +105,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
     if (condition !== undefined) return compileByCtid(plan, condition, env)
   }
   const answers = plan.kind === 'seq-scan' && plan.currentOf === undefined ? answersIn(plan.filter, env) : []
-  if (answers.length > 0 && passingOf(plan, asked, env) === undefined) return compileOnceAnswered(plan, answers, env)
+  if (answers.length > 0) return compileOnceAnswered(plan, answers, env)
   const isRowByRow = plan.filter !== undefined && filtersRowByRow(plan.filter, env)
   if (plan.filter !== undefined && (isRowByRow || mayStop(plan.filter, env.catalog))) {
     // Such a row may have to be evaluated again or handed on alone, which a page's loop cannot do.
@@ -184,7 +184,8 @@ export function answersIn(whole: Expression | undefined, env: CompileEnv): Subpl
 
 /** Whole rows are made and asked one by one until they have had those subqueries run. The other pages are read in the loop. */
 function compileOnceAnswered(plan: ScanPlan, answers: readonly SubplanExpression[], env: CompileEnv): Operator {
-  const source = new ScanSource(plan, env)
+  const source = new ScanSource(plan, env, passingOf(plan, plan.filter, env))
+  const paged = opening((x) => new PageCursor(source, x))
   const span = rowSpan(env.catalog.databaseOid, source.table)
   const oneByOne = compilePages(plan, env)
   const tests = answers.map(answeredTest)
@@ -199,6 +200,7 @@ function compileOnceAnswered(plan: ScanPlan, answers: readonly SubplanExpression
   }
   return {
     *run(x) {
+      if (source.passing !== undefined && tests.every((isAnswered) => isAnswered(x))) return yield* paged.run(x)
       const scanner = x.txn.scan(span, { valueBytes: source.valueBytes })
       source.counted(x).scans++
       try {

@@ -20,6 +20,8 @@ import type { Execution } from '../operator.ts'
 export interface Sought {
   /** Over the scan's rows. */
   readonly keys: readonly { readonly key: Expression; readonly hashKey: HashKey }[]
+  /** What the filter asks first, of the row alone: others' keys may be costly, or fail. */
+  readonly guards: readonly Expression[]
   /** No row counts whose keys are not among these. Undefined: any may. */
   values(x: Execution): readonly Row[] | undefined
 }
@@ -40,12 +42,25 @@ const HASHED_TYPES: ReadonlySet<number> = new Set([
   OID.jsonb,
   OID.inet,
 ])
+const PURE_KINDS: ReadonlySet<Expression['kind']> = new Set([
+  'const',
+  'param',
+  'coalesce',
+  'and',
+  'or',
+  'not',
+  'is-null',
+  'boolean-test',
+])
 const EQUAL = 3
 
 export function soughtBy(scan: Plan, filter: Expression | undefined, env: CompileEnv): Sought | undefined {
   // Its calls would be missed for the rows that are passed over.
   if (filter !== undefined && isVolatileExpression(filter, env.catalog)) return undefined
-  const own = filter === undefined ? [] : equalitiesIn(filter, env)
+  const conditions = filter === undefined ? [] : conditionsOf(filter)
+  const own = conditions.flatMap((e) => equalitiesIn(e, env))
+  const first = conditions.findIndex((e) => !isMadeOf(e, 'column', env))
+  const guards = first < 0 ? conditions : conditions.slice(0, first)
   const join = own.length === 0 && env.probing?.outer === scan ? env.probing : undefined
   const keys =
     join?.outerKeys.flatMap((key, at) => {
@@ -61,11 +76,12 @@ export function soughtBy(scan: Plan, filter: Expression | undefined, env: Compil
   )
   const rows = (x: Execution) =>
     join === undefined ? [[]] : (x.kept.get(join.innerKeys) as readonly Row[] | undefined)
-  return { keys, values: (x) => rows(x)?.map(values.bind(x)) }
+  return { keys, guards, values: (x) => rows(x)?.map(values.bind(x)) }
 }
 
+const conditionsOf = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(conditionsOf) : [e])
+
 function equalitiesIn(e: Expression, env: CompileEnv): Equality[] {
-  if (e.kind === 'and') return e.args.flatMap((arg) => equalitiesIn(arg, env))
   if (e.kind !== 'call' || e.operator === undefined || !isPure(e, env)) return []
   const operator = env.catalog.operator(e.operator)
   if (operator?.name !== '=' || env.catalog.btreeStrategy(e.operator)?.strategy !== EQUAL) return []
@@ -87,7 +103,7 @@ const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: CompileEnv):
 /** Of this node alone: nobody can tell how often it is computed. */
 function isPure(e: Expression, { catalog }: CompileEnv): boolean {
   if (e.kind === 'relabel') return domainRules(catalog, e.type) === undefined
-  if (e.kind !== 'call') return e.kind === 'const' || e.kind === 'param' || e.kind === 'coalesce'
+  if (e.kind !== 'call' && e.kind !== 'any-array') return PURE_KINDS.has(e.kind)
   const row = catalog.function(e.function)
   return row?.volatility === 'i' && row.body === undefined
 }

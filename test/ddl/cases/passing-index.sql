@@ -12,6 +12,8 @@ select sum((select max(l.id + o.id) from l where l.o = o.k and l.n < (select max
 select sum(cardinality(array(select 1 from l where l.n <> 0 and l.id / l.n = o.id))) from o;
 select sum(cardinality(array(select 1 from l where l.n + o.id < 150 and l.id = 1000 / (180 - o.id) + 0 + 0))) from o;
 select sum(cardinality(array(select 1 from l where l.id = 1000 / (180 - o.id)))) from o;
+create table odd as select g::numeric as v, 0 as n from generate_series(1, 4000) g union all values ('NaN'::numeric, 1000);
+select sum(cardinality(array(select 1 from odd where v <> 'NaN' and v::int = o.id))), sum(cardinality(array(select 1 from odd where n < o.id and v::int = o.id))) from o;
 create table big as select g as id, nullif(g % 3000, 5) as l, 'name ' || g % 2000 as name from generate_series(1, 6000) g;
 analyze;
 select sum((select sum(big.id * o.id) from l join big on big.l = l.id where l.o = o.k)) from o;
