@@ -19,6 +19,7 @@ import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
 import { rowBytes } from '../memory/memory.ts'
 import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
+import { keepingRows } from '../rescan.ts'
 import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
 import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
@@ -29,6 +30,8 @@ type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
 export interface SubplanSite {
   readonly expression: SubplanExpression
   readonly operator: () => Operator
+  /** The same, which runs anew only when its surroundings change. */
+  readonly keeping: () => Operator
   /** What its answer is kept under. */
   readonly name: object
   /** A kept answer holds only while these stay the same. */
@@ -49,6 +52,7 @@ interface QuantifiedSite {
 
 export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSite {
   let operator: Operator | undefined
+  let keeping: Operator | undefined
   const plan = converted(e)
   const watched = surroundingsOf(e.plan)
   const isRescanned = watched.slots.length > 0
@@ -56,6 +60,9 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
     expression: e,
     operator: () =>
       (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined, isRescanned })),
+    keeping() {
+      return (keeping ??= keepingRows(plan, this.operator()))
+    },
     name: isInitPlan(e) ? nameOf(e) : {},
     watched,
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
@@ -361,10 +368,11 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
   const width = q.compare.length
   if (site.expression.params.length > 0) {
     let left: Row = []
+    const rows = whileAlike(site, x)
     const run = asked(x, function* (): Asking<Value> {
       let unknown = false
       const of = left
-      for (const step of site.operator().run(x)) {
+      for (const step of rows().run(x)) {
         if (step instanceof Pause) {
           yield step
           continue
@@ -408,6 +416,21 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
     if (left.includes(null)) return left.length === 1 ? null : scan(left, kept.rows)
     if (kept.table.find(left) >= 0) return !q.all
     return scan(left, kept.withNull)
+  }
+}
+
+/** So many runs in a row with the same outer values let one expect more. */
+const ALIKE_RUNS = 4
+
+/** The operator for the next run. It keeps its rows where the outer values change seldom: they may be those of a join's outer side. */
+function whileAlike(site: SubplanSite, x: Execution): () => Operator {
+  if (site.isVolatile) return site.operator
+  if (!x.kept.has(site.name)) x.kept.set(site.name, x.context.settingChanges)
+  const settingChanges = x.kept.get(site.name)
+  let [seen, runs] = [seenOf(site.watched, x), 0]
+  return () => {
+    if (!areAsSeen(site.watched, x, seen)) [seen, runs] = [seenOf(site.watched, x), 0]
+    return ++runs > ALIKE_RUNS && settingChanges === x.context.settingChanges ? site.keeping() : site.operator()
   }
 }
 

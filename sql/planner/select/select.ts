@@ -266,9 +266,10 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   }
 
   const ties = query.withTies
-  if (spreadsAfterDistinct(query)) {
+  const late = afterDistinct(level, query)
+  if (late.length > 0) {
     const before = [
-      ...query.targets.map(({ expression: e }): Expression => (containsSet(e) ? { ...NO_VALUE, type: e.type } : e)),
+      ...query.targets.map(({ expression: e }): Expression => (late.includes(e) ? { ...NO_VALUE, type: e.type } : e)),
       ...path.layout.entries,
     ].map((expression) => ({ ...query.targets[0]!, expression }))
     path = sortPath(
@@ -278,7 +279,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
       undefined,
       undefined,
     )
-    path = targetPath(level, path, query.targets, true)
+    path = targetPath(level, path, query.targets, query.hasSetReturning)
     path = { ...path, plan: limitPlan(path.plan, limit, offset, ties ? sortKeys(level, path, order) : undefined) }
     return named(targetPath(level, path, visible, false).plan, visible)
   }
@@ -466,11 +467,14 @@ const spreadsFirstRows = (level: Level, query: Query): boolean =>
   !ordersOf(query).some((key) => containsSet(key.expression)) &&
   level.shared.applies('order-below-sets')
 
-/** As in PostgreSQL: with ORDER BY, and no set among the keys, DISTINCT ON chooses its rows before their sets are spread out. */
-function spreadsAfterDistinct({ hasSetReturning, distinct, orderBy, groupBy, targets }: Query): boolean {
-  if (!hasSetReturning || distinct.kind !== 'on' || orderBy.length === 0) return false
+/** As in PostgreSQL: with ORDER BY, and no set among the keys, DISTINCT ON chooses its rows before sets and side effects come of them. */
+function afterDistinct(level: Level, { distinct, orderBy, groupBy, targets }: Query): Expression[] {
+  if (distinct.kind !== 'on' || orderBy.length === 0) return []
   const keys = [...distinct.targets, ...[...orderBy, ...groupBy].map((key) => key.target)]
-  return !keys.some((target) => containsSet(targets[target]!.expression))
+  if (keys.some((target) => containsSet(targets[target]!.expression))) return []
+  return targets.flatMap(({ expression: e }, at) =>
+    !keys.includes(at) && (containsSet(e) || callsVolatile(level, e)) ? e : [],
+  )
 }
 
 /** Keeps a target's place until it is computed. */

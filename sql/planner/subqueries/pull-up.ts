@@ -160,7 +160,7 @@ function mayMove(level: Level, { expression: e, junk }: Target, uses: () => Uses
 const COPIED_NODES_MAX = 1000
 
 /** Too large to be copied: in a chain of queries that each read a column twice, it doubles with each. */
-function isLarge(e: Expression): boolean {
+export function isLarge(e: Expression): boolean {
   let nodes = 0
   return some(e, () => ++nodes > COPIED_NODES_MAX)
 }
@@ -544,9 +544,15 @@ const conditionsIn = (item: FromItem): Expression[] =>
 const LOOKED_UP_ROWS_MIN = 2000
 
 /** `id IN (SELECT … LIMIT 10)`: the subquery is the same for all rows, and an index can look its values up. */
-function givesKeys(level: Level, query: Query, { link, query: inner }: Expression & { kind: 'subquery' }): boolean {
+function givesKeys(level: Level, query: Query, e: Expression & { kind: 'subquery' }): boolean {
+  const { link } = e
   const { applies, catalog, sizes } = level.shared
-  if (link.kind !== 'any' || readsOutside(inner, -1) || !applies('subquery-gives-keys')) return false
+  if (
+    link.kind !== 'any' ||
+    relationsIn({ ...e, link: { kind: 'exists' } }).size > 0 ||
+    !applies('subquery-gives-keys')
+  )
+    return false
   const rowsOf = (table: Oid): number =>
     catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), sizes.rows(table))
   return link.left.some((left) => {

@@ -3,14 +3,18 @@
  * conditions as they would have there.
  *
  *     WITH p AS (SELECT 5 AS k) SELECT * FROM t, p WHERE p.k IS NULL OR t.k = p.k    →    SELECT * FROM t WHERE t.k = 5
+ *
+ * So are computed values that a CASE of the select list reads, which may be there to keep them from failing.
+ *
+ *     SELECT CASE WHEN is_number THEN n END FROM t, LATERAL (SELECT value::int AS n) s
  */
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
-import { nodesOf, sameExpression, type TreeNode } from '../../plan/walk.ts'
+import { nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { relationsIn } from '../conditions.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
-import { emptied, joinAll, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
+import { emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
 export function withoutSingleRows(level: Level, given: Query): Query {
   const isPlain = given.command !== 'insert' && given.command !== 'merge' && given.groupingSets === undefined
@@ -21,7 +25,9 @@ export function withoutSingleRows(level: Level, given: Query): Query {
 function withoutRow(level: Level, query: Query, at: number): Query | undefined {
   if (at === query.modify?.relation) return undefined
   const values = valuesOf(query, at)?.map(level.shared.fold)
-  if (values === undefined || !values.every(isConstant) || wholeRowsUsed(query).has(at)) return undefined
+  if (values === undefined || wholeRowsUsed(query).has(at)) return undefined
+  const mayMove = (e: Expression): boolean => e.type !== OID.record && !isVolatile(level, e) && !isLarge(e)
+  if (!values.every(isConstant) && !(isGuarded(query, at) && values.every(mayMove))) return undefined
   const from = withoutItem(query.from, at)
   if (from === undefined) return undefined
   const relations = query.relations.with(at, emptied(query.relations[at]!))
@@ -45,12 +51,23 @@ function failsAsConstant({ shared }: Level, node: TreeNode): boolean {
   )
 }
 
+/** A CASE reads the lateral relation, and nothing but the select list does. */
+function isGuarded(query: Query, at: number): boolean {
+  const relation = query.relations[at]!
+  if (relation.kind !== 'subquery' || !relation.lateral || query.command !== 'select' || query.rowLocks.length > 0)
+    return false
+  let isReadElsewhere = false
+  replaceVars({ ...query, targets: [] }, (of) => void (isReadElsewhere ||= of === at), -1)
+  const guards = (e: Expression): boolean => e.kind === 'case' && relationsIn(e).has(at)
+  return !isReadElsewhere && query.targets.some(({ expression }) => some(expression, guards))
+}
+
 function valuesOf({ relations }: Query, at: number): readonly Expression[] | undefined {
   const relation = relations[at]!
   if (relation.kind === 'values') return relation.rows.length === 1 ? relation.rows[0] : undefined
   if (relation.kind !== 'subquery' || relation.query.relations.length > 0) return undefined
   if (!sameExpression({ ...relation.query, targets: [] }, EMPTY_QUERY)) return undefined
-  return relation.query.targets.map(({ expression }) => expression)
+  return lowerOuter(relation.query, 0).targets.map(({ expression }) => expression)
 }
 
 /** What is computed stays where it is computed once. A collation would count as a stated one. */
