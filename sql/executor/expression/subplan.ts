@@ -9,7 +9,7 @@ import { commonCollation } from '../../plan/collation.ts'
 import type { SubqueryLink } from '../../plan/expression.ts'
 import type { Plan, SubplanExpression } from '../../plan/plan.ts'
 import { Calls } from '../../types/calls.ts'
-import { withInterludes } from '../../types/deadline.ts'
+import { lookUp, withInterludes } from '../../types/deadline.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
@@ -176,7 +176,10 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
           goingOn.return(undefined as never)
           throw value instanceof OwnWork ? cannotWait() : new Suspend(value.promise, 'Lock')
         }
-        if (!mayPause) continue
+        if (!mayPause) {
+          withInterludes(lookUp, false)
+          continue
+        }
         stopped = true
         let all = x.kept.get(ASKING) as Set<Asking<unknown>> | undefined
         if (all === undefined) x.kept.set(ASKING, (all = new Set()))

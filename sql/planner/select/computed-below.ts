@@ -1,6 +1,6 @@
 /**
  * Aggregates and windows evaluate their inputs in loops that cannot stop halfway. A user's function may have to, for it may
- * loop, run DDL or wait for a lock, so such inputs are computed by a projection below:
+ * loop, run DDL or wait for a lock, and so may a long subquery. Such inputs are computed by a projection below:
  *
  *     count(create_partition(day))    →    Aggregate count(column 1) ← Project day, create_partition(day)
  */
@@ -31,7 +31,7 @@ export class ComputedBelow {
   /** The expression over the rows of `plan`. With a `filter`, it is evaluated only for rows that pass. */
   lower(e: Expression, filter?: Expression): Expression {
     const value = this.#level.lower(e, this.#path.layout)
-    if (!callsProgram(this.#level, value) || (filter !== undefined && isVolatile(this.#level, filter))) return value
+    if (!mayTakeLong(this.#level, value) || (filter !== undefined && isVolatile(this.#level, filter))) return value
     return this.#add(e, value, filter)
   }
 
@@ -66,8 +66,12 @@ export class ComputedBelow {
   }
 }
 
-function callsProgram({ shared }: Level, e: Expression): boolean {
+/** Of reading some thousand rows. */
+const LONG_COST = 100
+
+function mayTakeLong({ shared }: Level, e: Expression): boolean {
   return some(e, (node) => {
+    if (node.kind === 'subplan') return node.params.length > 0 && node.plan.estimate.totalCost > LONG_COST
     const called = node.kind === 'call' ? shared.catalog.function(node.function) : undefined
     return called?.body !== undefined && called.oid >= FIRST_USER_OID
   })
