@@ -22,6 +22,7 @@ import type { PreparedTxn } from './prepared.ts'
 
 export type { Found, Page, Scanner } from '../engine/engine.ts'
 export { PAGE_HEADER_BYTES, VALUE_BYTES_MAX } from '../engine/engine.ts'
+export { rowTimestamp } from '../engine/page.ts'
 /** Lock modes and their conflicts are mvcc's; SQL names them through this door. */
 export type { LockStrength, TableLockMode, WaitPolicy } from '../mvcc/lock-modes.ts'
 export { modeTitle, TABLE_LOCK_MODES } from '../mvcc/lock-modes.ts'
@@ -394,8 +395,11 @@ export interface Txn {
    * nobody is changing the key. What there is has to be asked anew.
    */
   outlast(key: Key): Promise<unknown> | undefined
-  /** The key that the row has now which had this one at the snapshot, if there still is one; undefined when another took its place; or OTHER_PARTITION. */
-  whereIs(key: Key): Key | undefined
+  /**
+   * The key that the row has now which had this one at the snapshot, if there still is one; undefined when another took its place; or
+   * OTHER_PARTITION. `version`: of a row that was found among the newest instead.
+   */
+  whereIs(key: Key, version?: Timestamp): Key | undefined
   /** The same for a row that an earlier statement has read, and perhaps locked: this transaction may have moved it since, too. */
   whereWas(key: Key, since: ReadView, wasLocked: boolean): Key | undefined
   /** Locks a table or other object until the transaction ends. */

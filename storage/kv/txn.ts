@@ -76,6 +76,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   readonly #depths = new Depths()
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
+  #hasRemoved = false
   #excludesWriters = false
   #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
@@ -559,8 +560,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return this.#writes?.has(key) ?? false
   }
 
-  whereIs(key: Key): Key | undefined {
-    return this.#store.moves.follow(key, this.snapshot)
+  whereIs(key: Key, version = this.snapshot): Key | undefined {
+    return this.#store.moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
   }
   whereWas(key: Key, { snapshot, hiddenFrom }: ReadView, wasLocked: boolean): Key | undefined {
     // Above READ COMMITTED what others have done is met by whoever changes the row.
@@ -611,7 +612,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   remove(key: Key): void {
-    this.#supersedes = true
+    this.#supersedes = this.#hasRemoved = true
     const writes = this.#writes ?? this.#buffer()
     if (writes.bytes > this.#room) this.#askForRoom(writes.bytes)
     writes.remove(key)
@@ -620,7 +621,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   noteNewRow(key: Key, from?: Key): void {
     const writes = this.#writes
-    if (writes === undefined) return
+    if (writes === undefined || !this.#hasRemoved) return
     const before = writes.lookup(key)
     if (before !== undefined && writes.isRemoval(before)) this.#noteMove(key, undefined)
     if (from !== undefined) this.#noteMove(from, key)

@@ -8,27 +8,60 @@
  *     at a snapshot before 17               follow(1) = 2, follow(5) = undefined, follow(9) = 9
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
+import { WriteBuffer } from './write-buffer.ts'
 
 /** Where a row is that went to another partition: nobody follows it there. */
 export const OTHER_PARTITION = '' as Key
 
-type Places = ReadonlyMap<Key, Key | undefined>
+/** From a row's key before a transaction to its key after it. */
+type Places = (key: Key) => Key | undefined
+
+/** Beyond so many, replaced rows are kept outside the heap: a whole table may be deleted and loaded again. */
+const LISTED_MAX = 1024
+
+/** Keys whose rows were replaced before any row moved, so that their order does not matter. */
+class Replaced {
+  readonly keys = new WriteBuffer()
+  /** For each write of `keys`, how much the transaction had written then. */
+  readonly #writes: number[] = []
+
+  add(key: Key, write: number): void {
+    this.keys.remove(key)
+    this.#writes.push(write)
+  }
+
+  rollbackTo(write: number): void {
+    while ((this.#writes.at(-1) ?? 0) > write) this.#writes.pop()
+    this.keys.rollbackTo(this.#writes.length)
+  }
+
+  hasSince(key: Key, written: number): boolean {
+    const entry = this.keys.lookup(key)
+    return entry !== undefined && this.#writes[this.keys.writeOf(entry)]! >= written
+  }
+}
 
 /** The moves of one transaction, which savepoints can take back. */
 export class OwnMoves {
   readonly #steps: { readonly from: Key; readonly to: Key | undefined; readonly write: number }[] = []
+  #replaced: Replaced | undefined
+  #hasMoved = false
 
   /** `write`: how much the transaction had written then. */
   add(from: Key, to: Key | undefined, write: number): void {
-    this.#steps.push({ from, to, write })
+    this.#hasMoved ||= to !== undefined
+    if (this.#hasMoved || this.#steps.length < LISTED_MAX) this.#steps.push({ from, to, write })
+    else (this.#replaced ??= new Replaced()).add(from, write)
   }
 
   rollbackTo(write: number): void {
     while ((this.#steps.at(-1)?.write ?? 0) > write) this.#steps.pop()
+    this.#replaced?.rollbackTo(write)
   }
 
   /** Where the row is now that had this key when so much was written. */
   follow(key: Key, written: number): Key | undefined {
+    if (this.#replaced?.hasSince(key, written) === true) return undefined
     let place: Key | undefined = key
     for (const { from, to, write } of this.#steps) if (write >= written && from === place) place = to
     return place
@@ -51,7 +84,8 @@ export class OwnMoves {
         origins.set(to, origin)
       }
     }
-    return places
+    const replaced = this.#replaced?.keys
+    return (key) => (replaced?.has(key) === true ? undefined : places.has(key) ? places.get(key) : key)
   }
 }
 
@@ -61,14 +95,13 @@ export class Moves {
   /** `watermark`: the oldest snapshot in use; what only older ones could ask for goes. */
   add(at: Timestamp, places: Places, watermark: Timestamp): void {
     this.#commits = this.#commits.filter((commit) => commit.at > watermark)
-    if (at > watermark && places.size > 0) this.#commits.push({ at, places })
+    if (at > watermark) this.#commits.push({ at, places })
   }
 
   /** Where the row is now that had this key at the snapshot; undefined when another has its place. */
   follow(key: Key, snapshot: Timestamp): Key | undefined {
     let place: Key | undefined = key
-    for (const { at, places } of this.#commits)
-      if (place !== undefined && at > snapshot && places.has(place)) place = places.get(place)
+    for (const { at, places } of this.#commits) if (place !== undefined && at > snapshot) place = places(place)
     return place
   }
 }

@@ -199,7 +199,19 @@ const PARTS: Menu<string[]> = [
   [1, (by) => [order(by, ADVISORY)]],
   [3, savepoint],
   [2, cursor],
+  [4, replacement],
 ]
+
+/** New rows under the keys of deleted ones. */
+function replacement(by: Chance): string[] {
+  const [name, from] = [by.pick(['a', 'b']), 1 + by.below(ROWS)]
+  const to = from + by.below(3)
+  const second = name === 'a' ? 'g * 10' : id(by)
+  return [
+    `delete from ${name} where id between ${from} and ${to}`,
+    `insert into ${name} select g, ${second}, g + 10 from generate_series(${from}, ${to}) g`,
+  ]
+}
 
 function savepoint(by: Chance): string[] {
   const inner = Array.from({ length: 1 + by.below(2) }, () => order(by, STATEMENTS))

@@ -3,9 +3,9 @@
  * the newest state, and wait for whoever is changing what they find. When they are made is the queue's business (modify-foreign.ts).
  */
 
-import type { Key } from '../../../storage/keys/brand.ts'
+import type { Key, Timestamp } from '../../../storage/keys/brand.ts'
 import { prefixSpan } from '../../../storage/keys/map.ts'
-import { type Found, PAGE_HEADER_BYTES, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
+import { type Found, PAGE_HEADER_BYTES, rowTimestamp, type Span, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { equalPrefixes, pointWriter, rowSpan } from '../../access/keys.ts'
 import { type RowReader, rowReader } from '../../access/row.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
@@ -346,6 +346,8 @@ function* hasChildIn(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> 
 export interface Child {
   readonly key: Key
   readonly row: MutableRow
+  /** It may be newer than the snapshot, which knows another row by its key. */
+  readonly version: Timestamp
 }
 
 /** Child rows of the newest state that point at these parent values, at most so many. */
@@ -396,7 +398,12 @@ function* newestRows(x: Execution, span: Span, read: ChildReader): Generator<Chi
       for (let o = 0; o < bytes; ) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
         const row = read(buffer, at)
-        if (row !== undefined) children.push({ key: buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key, row })
+        if (row !== undefined)
+          children.push({
+            key: buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key,
+            row,
+            version: rowTimestamp(buffer, o),
+          })
         o = at + buffer.readUInt32LE(o + 4)
       }
       yield* children
@@ -411,7 +418,7 @@ function* rowsOfEntries(x: Execution, span: Span, read: ChildReader): Generator<
   for (const key of entriesIn(x, span)) {
     const found = x.txn.getNewest(key)
     const row = found && read(found.buffer, found.start)
-    yield row && { key, row }
+    yield found && row && { key, row, version: found.timestamp }
   }
 }
 

@@ -396,7 +396,12 @@ export class ForeignQueue {
         for (wait = work(); wait !== undefined && wait !== CHANGED; wait = work()) yield new Pause(wait)
         if (wait === undefined) return
       }
-      const place = yield* newestPlace(txn, key, operation === 'delete' ? 'update' : 'no-key-update')
+      const place = yield* newestPlace(
+        txn,
+        child.key,
+        operation === 'delete' ? 'update' : 'no-key-update',
+        child.version,
+      )
       const found = place && txn.getNewest(place)
       if (place === undefined || found === undefined) {
         txn.unlock(key)

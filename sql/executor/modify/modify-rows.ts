@@ -369,7 +369,7 @@ export class TableRun {
       : this.#primaryKey(row)
   }
 
-  /** `isNew`: nothing that is committed, and nothing of this transaction, has the key. */
+  /** `isNew`: no row has the key now, though one that this transaction has deleted may have had it. */
   insert(row: Row, key: Key, isNew: boolean): Promise<unknown> | undefined {
     if (this.#stage === 0) {
       if (this.#primaryKey !== undefined) {
@@ -377,7 +377,7 @@ export class TableRun {
         const waiting = isLooked ? this.#claimKey(row, key) : this.#lockNew(key)
         this.#waited = waiting !== undefined
         if (waiting !== undefined) return waiting
-        if (isLooked) this.#txn.noteNewRow(key)
+        this.#txn.noteNewRow(key)
       } else if (this.#excludes) {
         // Nobody else has the number, but others may wait for the row.
         void this.#txn.lockNew(key)

@@ -6,7 +6,7 @@
  *     update t set n = n + 1 where id < 3       another session has committed n = 5 meanwhile
  *         row of the scan   n = 1, changed      → n = 5, id < 3 still holds → 6
  */
-import type { Key } from '../../../storage/keys/brand.ts'
+import type { Key, Timestamp } from '../../../storage/keys/brand.ts'
 import { type Found, type LockStrength, OTHER_PARTITION, type Txn } from '../../../storage/kv/kv.ts'
 import { NO_CTID } from '../../access/stamp.ts'
 import { CTID, VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
@@ -80,10 +80,15 @@ export function compileRecheck(
 }
 
 /** Follows a row to where an update of its key has put it, and locks it there. */
-export function* newestPlace(txn: Txn, key: Key, strength: LockStrength): Generator<Pause, Key | undefined, undefined> {
+export function* newestPlace(
+  txn: Txn,
+  key: Key,
+  strength: LockStrength,
+  version?: Timestamp,
+): Generator<Pause, Key | undefined, undefined> {
   let locked = key
   for (;;) {
-    const place = placeNow(txn, key)
+    const place = placeNow(txn, key, version)
     if (place === undefined || place === locked) return place
     txn.unlock(locked)
     const granted = txn.lock(place, strength, 'wait')
@@ -93,8 +98,8 @@ export function* newestPlace(txn: Txn, key: Key, strength: LockStrength): Genera
 }
 
 /** `whereIs`; a row that another session has moved to another partition ends the statement. */
-export function placeNow(txn: Txn, key: Key): Key | undefined {
-  const place = txn.whereIs(key)
+export function placeNow(txn: Txn, key: Key, version?: Timestamp): Key | undefined {
+  const place = txn.whereIs(key, version)
   if (place === OTHER_PARTITION)
     throw sqlError('40001', 'tuple to be locked was already moved to another partition due to concurrent update')
   return place
