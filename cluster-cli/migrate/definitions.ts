@@ -14,6 +14,8 @@ export interface Definitions {
   /** Those that have rows of their own. */
   readonly tables: readonly Table[]
   readonly statements: readonly string[]
+  /** By table, the number of its last column: one that is dropped and added again reads the same. Earlier releases noted none. */
+  readonly lastColumns?: Readonly<Record<number, number>>
 }
 
 const NAME = `format('%I.%I', nspname, relname)`
@@ -64,7 +66,10 @@ export async function readDefinitions(client: pg.ClientBase): Promise<Definition
   const { before, after } = await schemaOf(client, [], true, false)
   const statements = [...before, ...after].filter((text) => !isOwn(text)).map(unfilled)
   for (const text of RIGHTS) statements.push(...(await column(client, text)))
-  return { tables: await readTables(client), statements }
+  const text =
+    'SELECT attrelid, max(attnum) FROM pg_attribute WHERE attrelid >= 16384 AND NOT attisdropped GROUP BY attrelid'
+  const { rows } = await client.query<[number, number]>({ text, rowMode: 'array' })
+  return { tables: await readTables(client), statements, lastColumns: Object.fromEntries(rows) }
 }
 
 /** Its query may fail while the tables are empty. `refreshViews` fills it. */
@@ -91,7 +96,9 @@ export function difference(then: Definitions, now: Definitions): string | undefi
   const gone = lacking(then.statements, now.statements)
   if (gone !== undefined) return `it no longer has ${gone.slice(0, 300)}`
   const other = now.tables.find((table, place) => JSON.stringify(table) !== JSON.stringify(then.tables[place]))
-  return other && `the table ${nameOf(other)} was made anew, or has another replica identity`
+  if (other !== undefined) return `the table ${nameOf(other)} was made anew, or has another replica identity`
+  const renewed = then.lastColumns && now.tables.find(({ oid }) => then.lastColumns![oid] !== now.lastColumns![oid])
+  return renewed && `a column of ${nameOf(renewed)} was made anew`
 }
 
 export async function isEmpty(client: pg.ClientBase): Promise<boolean> {
@@ -115,14 +122,40 @@ export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
 export const schemaNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT quote_ident(nspname) FROM pg_namespace WHERE ${USERS}`)
 
+/** The materialized ones that have rows. */
+const filledViews = (client: pg.ClientBase): Promise<string[]> =>
+  column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`)
+
+/** By name, what changes when a view is refreshed to other rows. */
+export async function viewMarks(client: pg.ClientBase): Promise<Map<string, string>> {
+  const marks = new Map<string, string>()
+  for (const name of await filledViews(client))
+    marks.set(
+      name,
+      (
+        await column(
+          client,
+          `SELECT concat(count(*), ' ', sum(hashtextextended(ROW(v.*)::text COLLATE "C", 0))) FROM ${name} v`,
+        )
+      )[0]!,
+    )
+  return marks
+}
+
 /** In the target's open transaction. Days begin where they do for the source's clients, if the target knows that zone. */
-export async function refreshViews(source: pg.ClientBase, target: pg.ClientBase): Promise<void> {
-  const text = `SELECT format('REFRESH MATERIALIZED VIEW %s', ${NAME}) FROM ${RELATIONS} AND relkind = 'm' AND relispopulated ORDER BY c.oid`
+export async function refreshViews(
+  source: pg.ClientBase,
+  target: pg.ClientBase,
+  names?: readonly string[],
+): Promise<void> {
   const [zone] = await column(source, "SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'")
   await runAll(target, [`SET LOCAL TimeZone = ${literal(zone!)}`]).catch((error: unknown) => {
     if ((error as pg.DatabaseError).code !== '22023') throw error
   })
-  await runAll(target, await column(source, text))
+  await runAll(
+    target,
+    (names ?? (await filledViews(source))).map((name) => `REFRESH MATERIALIZED VIEW ${name}`),
+  )
 }
 
 /** What is done after the last row, in the target's open transaction: sequences, checks, and triggers that would have fired twice. */

@@ -224,7 +224,6 @@ class Run {
     await migration.fill(true)
     await migration.catchUp()
     await migration.compareAtSnapshot()
-    await migration.catchUp()
     await migration.refreshViews()
     this.#hasStoppedWrites = true
     await migration.source.prepareStop()
@@ -253,6 +252,7 @@ class Run {
   }
 
   async tidyUp(): Promise<void> {
+    await this.#migration?.refreshChangedViews()
     await this.#migration?.tellLeftBehind()
     await this.#migration?.tidyUp()
   }

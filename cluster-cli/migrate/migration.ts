@@ -17,7 +17,16 @@ import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/change
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
-import { difference, finish, isEmpty, isForTheEnd, readDefinitions, refreshViews, schemaNames } from './definitions.ts'
+import {
+  difference,
+  finish,
+  isEmpty,
+  isForTheEnd,
+  readDefinitions,
+  refreshViews,
+  schemaNames,
+  viewMarks,
+} from './definitions.ts'
 import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
 import { leftByMigration } from './left-behind.ts'
@@ -58,6 +67,7 @@ export class Migration {
   #progress: Progress | undefined
   #stream: Stream | undefined
   #comparedAt = Number.NEGATIVE_INFINITY
+  #viewMarks: ReadonlyMap<string, string> | undefined
   /** Found equal at a snapshot, and given all changes since; with how each was stored then. */
   readonly #equal = new Map<Table, string | undefined>()
 
@@ -264,9 +274,23 @@ export class Migration {
     if (this.#equal.size > 0) say(equalText(this.#equal.size, rows))
   }
 
+  /** With all that is committed by now. */
   async refreshViews(): Promise<void> {
+    this.#viewMarks = await viewMarks(this.#from)
+    await this.catchUp()
+    await this.#refresh([...this.#viewMarks.keys()])
+  }
+
+  /** Those that were refreshed at the source since. Writes go on again by now. */
+  async refreshChangedViews(): Promise<void> {
+    if (this.#viewMarks === undefined) return
+    const changed = [...(await viewMarks(this.#from))].filter(([name, mark]) => this.#viewMarks!.get(name) !== mark)
+    if (changed.length > 0) await this.#refresh(changed.map(([name]) => name))
+  }
+
+  async #refresh(views: readonly string[]): Promise<void> {
     await this.#to.query('BEGIN')
-    await refreshViews(this.#from, this.#to)
+    await refreshViews(this.#from, this.#to, views)
     await this.#to.query('COMMIT')
   }
 

@@ -174,7 +174,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await switching.hasSaid('counts and checksums are equal')
     await run(source, 'replaced', 'alter table t drop note, add note text')
     await client.query('commit')
-    expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" differs') })
+    expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" was made anew') })
   })
 
   test("materialized views are filled in the source's time zone", { timeout: LIMIT_MS }, async () => {
@@ -243,6 +243,31 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(said).not.toContain('again')
     expect(code).toBe(0)
     await arrived(1000)
+  })
+
+  test('a view that is refreshed during the switch is so at the target too', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'viewed',
+      `create table t (id int primary key); create materialized view total as select count(*) from t;
+      create materialized view held as select 1 from pg_advisory_xact_lock(7)`,
+    )
+    await migrate('viewed', '--live').isCurrent()
+    const holder = await session(target, 'viewed')
+    await holder.query('select pg_advisory_lock(7)')
+    const { ended } = migrate('viewed', '--switch')
+    await until(async () => (await holder.query('select from pg_locks where objid = 7 and not granted')).rowCount === 1)
+    await run(source, 'viewed', 'insert into t values (1); refresh materialized view total')
+    await holder.query('select pg_advisory_unlock(7)')
+    expect(await ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'viewed', 'table total')).toBe('1\n')
+  })
+
+  test('a last column that is made anew stops it', { timeout: LIMIT_MS }, async () => {
+    await make('renewed', 'create table t (id int primary key, note text)')
+    const live = migrate('renewed', '--live')
+    await live.isCurrent()
+    await run(source, 'renewed', 'alter table t drop note, add note text')
+    expect(await live.ended).toMatchObject({ code: 1, said: expect.stringContaining('was made anew') })
   })
 
   test('DDL stops it, and a target that differs is not switched to', { timeout: LIMIT_MS }, async () => {
