@@ -78,7 +78,8 @@ test('a store has cuts or replicas, and says so', { timeout: LIMIT_MS }, async (
   await openBank(primary)
   const follow = ['--mode', 'replica', ...following(primary)]
   await expect(start('refused', ...follow)).rejects.toThrow('replicas of a store that is cut into ranges')
-  await ask(primary, "select alopex_merge('accounts')")
+  await expect(ask(primary, 'set role pg_monitor; select alopex_merge()')).rejects.toMatchObject({ code: '42501' })
+  expect(await ask(primary, 'select alopex_merge()')).toEqual([[true]])
   const replica = await start('second', ...follow)
   await ask(primary, 'update accounts set balance = 1')
   await untilAnswer(replica, 'select sum(balance)::int from accounts', [[100]])

@@ -210,6 +210,7 @@ export const RANGE_FUNCTION_OIDS = {
   split: 15_955,
   merge: 15_956,
   mergeAll: 15_957,
+  mergeStore: 15_928,
   list: 15_958,
   listAll: 15_959,
   move: 15_924,
@@ -374,6 +375,7 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
   { oid: RANGE_FUNCTION_OIDS.split, name: 'alopex_split', ...AT_KEY },
   { oid: RANGE_FUNCTION_OIDS.merge, name: 'alopex_merge', ...AT_KEY },
   { oid: RANGE_FUNCTION_OIDS.mergeAll, name: 'alopex_merge', arguments: [['relation', 'regclass']], result: BOOL },
+  { oid: RANGE_FUNCTION_OIDS.mergeStore, name: 'alopex_merge', result: BOOL },
   {
     oid: RANGE_FUNCTION_OIDS.list,
     name: 'alopex_ranges',

@@ -34,6 +34,7 @@ export const RANGE_FUNCTIONS: FunctionTable = {
   }),
   alopex_merge: bound<[number | null, ...Value[]]>((call) => (relation, ...values) => {
     const session = (call.context as SessionCallContext).host as Backend
+    if (call.argTypes.length === 0) return mergeStore(session)
     if (relation === null) return null
     const table = tableToChange(session, relation, 'alopex_merge')
     const key = values.length === 0 ? undefined : cutAt(session, table, call, values).key
@@ -64,6 +65,15 @@ function split({ server, databaseOid }: Backend, table: RelationRow, key: Key, l
       }),
     })
   return server.kv.cuts.split(key, { label })
+}
+
+/** A cluster's backup also has cuts in indexes, and between tables. */
+function mergeStore(session: Backend): boolean {
+  if (!session.isSuperuser) throw sqlError('42501', 'must be superuser to merge all ranges')
+  if (session.transaction.readOnly) throw sqlError('25006', 'cannot execute alopex_merge() in a read-only transaction')
+  if (session.server.cluster?.distribution !== undefined)
+    throw notSupported('merging all ranges of a distributed cluster')
+  return session.suspend(() => session.server.kv.cuts.merge({ from: FIRST_KEY, to: LAST_KEY }), 'IPC') as boolean
 }
 
 /** Its keys, and the number of its rows, are none of others' business. Locked until the transaction ends. */

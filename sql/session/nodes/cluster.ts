@@ -14,7 +14,7 @@ export const alone = (): SqlError =>
 
 export const cutStore = (): SqlError =>
   sqlError('0A000', 'replicas of a store that is cut into ranges are not supported', {
-    hint: "alopex_merge('table') takes a table's cuts away. A server that is started with --mode cluster takes other nodes.",
+    hint: 'SELECT alopex_merge() takes all cuts away. A server that is started with --mode cluster takes other nodes.',
   })
 
 export const changingShape = (): SqlError =>
