@@ -26,7 +26,8 @@ export async function distribute(at: pg.ClientConfig, shards: number, say: (line
     // A replica ends what it is answering itself by then.
     await client.query("set alopex.read_from = 'primary'")
     await client.query('select pg_catalog.alopex_node_ask($1)', [JSON.stringify({ kind: 'distribute' })])
-    const text = 'select datname from pg_database where datallowconn and not datistemplate order by oid'
+    const text = `select datname from pg_database where datallowconn and not datistemplate and oid not in (
+      select setdatabase from pg_db_role_setting, pg_catalog.unnest(setconfig) setting where setting like 'alopex.moved_to=_%') order by oid`
     return (await client.query<{ datname: string }>(text)).rows.map(({ datname }) => datname)
   })
   say(`the cluster is distributed: alopex-cluster status -h ${at.host} -p ${at.port}`)
