@@ -14,6 +14,14 @@ const withoutKeys = (answer: string): string => answer.replaceAll(/DETAIL: Key .
 export const ACCEPTED: readonly Accepted[] = [
   {
     reason:
+      'A child that has waited for its parent takes the new one with that key; PostgreSQL finds only that the old one is gone',
+    covers: ({ expected, got }, text) =>
+      /^\d: DETAIL: .* is not present in table "a"/m.test(expected) &&
+      !got.includes('ERROR') &&
+      /\n\d> insert into a select g/.test(text),
+  },
+  {
+    reason:
       'A row is free as soon as the savepoint around its change is rolled back; when an inner savepoint was released before, PostgreSQL has its waiters wait for the whole transaction',
     covers: ({ statement, expected, got }, text) =>
       text.includes(`\n${statement[0]}> release `) &&
