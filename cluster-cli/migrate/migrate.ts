@@ -252,9 +252,9 @@ class Run {
   }
 
   async tidyUp(): Promise<void> {
-    await this.#migration?.refreshChangedViews()
     await this.#migration?.tellLeftBehind()
     await this.#migration?.tidyUp()
+    await this.#migration?.refreshChangedViews()
   }
 
   /** Gives the error with the database's name. */
