@@ -52,6 +52,8 @@ test('a primary and its replicas become a distributed cluster under their sessio
   const second = await start('second', '--mode', 'replica', ...following(first))
   const third = await start('third', '--mode', 'replica', ...following(first))
   await ask(first, TABLES)
+  await ask(first, 'create database gone')
+  await ask(first, "alter database gone set alopex.moved_to = 'elsewhere:5432'")
   await untilAnswer(first, VOTERS, [[3]])
 
   await ask(first, "alter system set alopex.replication = 'async'")

@@ -160,7 +160,9 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const isBetter = threads > 2 || nodes > 0 || shared > 2 * scanCost || makesValues(plan, catalog)
   if (!(pays && isBetter) && !isFree) return undefined
   const aligned = isAligned ? { scans: found.scans.slice(1), keyBytes: found.keyBytes } : undefined
-  return { ...steps, scans, aligned, common, piecesMax: (shared * REPEATED_SHARE) / ofEach }
+  // The cost of a join's rows may be a wild guess; that of the scan is none.
+  const piecesMax = Math.min((shared * REPEATED_SHARE) / ofEach, (1 + scanCost) / repeated)
+  return { ...steps, scans, aligned, common, piecesMax }
 }
 
 /** Numerics, texts and the like: making one takes as long as reading a row or longer, though costs count it as one operator at most. */

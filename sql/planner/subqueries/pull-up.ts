@@ -553,6 +553,12 @@ function givesKeys(level: Level, query: Query, e: Expression & { kind: 'subquery
     !applies('subquery-gives-keys')
   )
     return false
+  // Where an outer row has led to few rows already, asking about these takes less than making all keys.
+  const isLookUp = (each: Expression): boolean =>
+    each.kind === 'call' &&
+    each.args.some(isOuter) &&
+    each.args.some((arg) => isInner(arg) && hasIndexOn(level, query, arg))
+  if (readsOutside(e.query, -1) && conjuncts(query.where).some(isLookUp)) return false
   const rowsOf = (table: Oid): number =>
     catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), sizes.rows(table))
   return link.left.some((left) => {

@@ -10,7 +10,7 @@
  */
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
-import { nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
+import { forEachChild, nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { isVolatile, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
@@ -26,7 +26,11 @@ function withoutRow(level: Level, query: Query, at: number): Query | undefined {
   if (at === query.modify?.relation) return undefined
   const values = valuesOf(query, at)?.map(level.shared.fold)
   if (values === undefined || wholeRowsUsed(query).has(at)) return undefined
-  const mayMove = (e: Expression): boolean => e.type !== OID.record && !isVolatile(level, e) && !isLarge(e)
+  // A user's function is put there to be called once.
+  const isUsers = (e: Expression): boolean =>
+    e.kind === 'call' && level.shared.catalog.function(e.function)?.body !== undefined
+  const mayMove = (e: Expression): boolean =>
+    e.type !== OID.record && !isVolatile(level, e) && !isLarge(e) && !some(e, isUsers)
   if (!values.every(isConstant) && !(isGuarded(query, at) && values.every(mayMove))) return undefined
   const from = withoutItem(query.from, at)
   if (from === undefined) return undefined
@@ -51,15 +55,23 @@ function failsAsConstant({ shared }: Level, node: TreeNode): boolean {
   )
 }
 
-/** A CASE reads the lateral relation, and nothing but the select list does. */
+/** Only the select list reads the lateral relation, and some column only in the branches of a CASE. */
 function isGuarded(query: Query, at: number): boolean {
   const relation = query.relations[at]!
   if (relation.kind !== 'subquery' || !relation.lateral || query.command !== 'select' || query.rowLocks.length > 0)
     return false
   let isReadElsewhere = false
   replaceVars({ ...query, targets: [] }, (of) => void (isReadElsewhere ||= of === at), -1)
-  const guards = (e: Expression): boolean => e.kind === 'case' && relationsIn(e).has(at)
-  return !isReadElsewhere && query.targets.some(({ expression }) => some(expression, guards))
+  const [guarded, bare] = [new Set<number>(), new Set<number>()]
+  const visit = (e: Expression, read: Set<number>): void => {
+    if (e.kind === 'var' && e.level === 0 && e.relation === at) read.add(e.column)
+    if (e.kind === 'subquery') isReadElsewhere ||= relationsIn(e).has(at)
+    forEachChild(e, (part) =>
+      visit(part, e.kind === 'case' && part !== e.arg && part !== e.whens[0]?.when ? guarded : read),
+    )
+  }
+  for (const { expression } of query.targets) visit(expression, bare)
+  return !isReadElsewhere && [...guarded].some((column) => !bare.has(column))
 }
 
 function valuesOf({ relations }: Query, at: number): readonly Expression[] | undefined {
