@@ -290,9 +290,10 @@ export interface Txn {
   hasHidden(key: Key): boolean
   /**
    * Who did so: the statement itself, or one that a function ran inside of it. Of several the first; the last where others had
-   * changed the row since the snapshot, for then its newest version is meant.
+   * changed the row since the snapshot, for then its newest version is meant. `isPresent`: the key is not the one that the statement
+   * has read the row by, but what `whereIs` has made of it.
    */
-  changer(key: Key): 'itself' | 'inner' | undefined
+  changer(key: Key, isPresent?: boolean): 'itself' | 'inner' | undefined
   /** From here to `endInner`, within one turn of the event loop, statements run inside the present one. */
   beginInner(): void
   endInner(): void
@@ -382,9 +383,11 @@ export interface Txn {
   lock(key: Key, strength: LockStrength, policy: WaitPolicy, isSeen?: boolean): Promise<boolean> | boolean | undefined
   /** `lock` for 'update', of a key that is put at once (but for a look whether it is there): cheaper for many. */
   lockNew(key: Key): Promise<boolean> | boolean | undefined
-  /** After `lock`, where the row turns out to be gone: nobody has to wait for it. */
+  /** After `lock`, where the row turns out to be gone: nobody has to wait for it. A key that is written stays locked. */
   unlock(key: Key): void
-  /** After `lock`: whether the row is no longer what the snapshot saw. Cheap when it is this transaction's own. */
+  /** So does one that a row was followed to, whichever row the snapshot has there. */
+  keepLock(key: Key): void
+  /** After `lock`: whether others have changed the row that the statement reads by this key. */
   isChanged(key: Key): boolean
   /** Whether others have committed anything there since the snapshot. */
   isSpanChanged(span: Span): boolean

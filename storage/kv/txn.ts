@@ -19,7 +19,7 @@ import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
 import { OTHER_PARTITION, OwnMoves } from '../mvcc/moves.ts'
-import { foundIn, MergedPage, scanWithOwnWrites } from '../mvcc/own-writes.ts'
+import { foundIn, MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
 import { SnapshotHolder } from '../mvcc/snapshots.ts'
 import type { WriteBuffer, WritesMark } from '../mvcc/write-buffer.ts'
@@ -77,6 +77,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
   #hasRemoved = false
+  #followed: Set<Key> | undefined
   #excludesWriters = false
   #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
@@ -202,9 +203,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return entry !== undefined && this.#writes!.writeOf(entry) >= written
   }
 
-  changer(key: Key): 'itself' | 'inner' | undefined {
-    const entry = this.#hidden === undefined ? undefined : this.#writes?.lookup(key)
-    if (entry === undefined) return undefined
+  changer(given: Key, isPresent = false): 'itself' | 'inner' | undefined {
+    if (this.#hidden === undefined || this.written <= this.#hidden) return undefined
+    const key = isPresent || !this.isChanged(given) ? given : this.whereIs(given)
+    const entry = key === undefined ? undefined : this.#writes!.lookup(key)
+    if (key === undefined || entry === undefined) return undefined
     const last = this.#writes!.writeOf(entry)
     if (last < this.#hidden!) return undefined
     const isNewest = this.#store.range.isNewerThan(key, this.snapshot)
@@ -506,7 +509,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   unlock(key: Key): void {
-    this.#store.lockTables.rows.releaseLate(this.owner, key)
+    if (!this.hasWritten(key) && this.#followed?.has(key) !== true)
+      this.#store.lockTables.rows.releaseLate(this.owner, key)
+  }
+  keepLock(key: Key): void {
+    ;(this.#followed ??= new Set()).add(key)
   }
 
   /** Once `bulkFrom` rows are locked the buffered writes stand for their locks. */
@@ -532,7 +539,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
   isChanged(key: Key): boolean {
     if (this.hasBeneath && isBeneath(key)) return true
     this.#supersedes = true
-    return this.#store.range.isNewerThan(key, this.snapshot) && !this.#writes?.has(key)
+    return this.#store.range.isNewerThan(key, this.snapshot) && !this.#seesOwn(key)
+  }
+
+  /** What the statement itself has put at a key does not count: it may be another row than the one that it reads there. */
+  #seesOwn(key: Key): boolean {
+    return this.#writes !== undefined && this.#own(this.#writes, key) !== undefined
   }
 
   isSpanChanged({ from, to }: Span): boolean {
@@ -561,7 +573,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   whereIs(key: Key, version = this.snapshot): Key | undefined {
-    return this.#store.moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
+    const { moves, engine, range } = this.#store
+    const place = moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
+    if (place === undefined || version === OWN_WRITE || !this.hasHidden(place) || this.#seesOwn(place)) return place
+    // Where others had deleted the row, the statement has put another.
+    return engine.get(place, range.visible) === undefined ? undefined : place
   }
   whereWas(key: Key, { snapshot, hiddenFrom }: ReadView, wasLocked: boolean): Key | undefined {
     // Above READ COMMITTED what others have done is met by whoever changes the row.
@@ -747,7 +763,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
         if (this.#moves !== undefined) {
           // Its own snapshot asks for nothing any more.
           store.snapshots.release(this)
-          store.moves.add(at, this.#moves.whole(), store.watermark())
+          store.moves.add(at, this.#moves, store.watermark())
         }
       }
       // A prepared one has promised to commit: it keeps its writes and locks for the next try.

@@ -17,9 +17,9 @@ export const OTHER_PARTITION = '' as Key
 type Places = (key: Key) => Key | undefined
 
 /** Beyond so many, replaced rows are kept outside the heap: a whole table may be deleted and loaded again. */
-const LISTED_MAX = 1024
+const LISTED_MAX = 256
 
-/** Keys whose rows were replaced before any row moved, so that their order does not matter. */
+/** Keys whose rows were replaced before any row moved from or to them, so that their order does not matter. */
 class Replaced {
   readonly keys = new WriteBuffer()
   /** For each write of `keys`, how much the transaction had written then. */
@@ -45,18 +45,30 @@ class Replaced {
 export class OwnMoves {
   readonly #steps: { readonly from: Key; readonly to: Key | undefined; readonly write: number }[] = []
   #replaced: Replaced | undefined
-  #hasMoved = false
+  /** Keys that a row has left or reached, also where that was taken back. */
+  readonly #touched = new Set<Key>()
+  /** Of the steps, so many are among them: they are entered only when it matters. */
+  #entered = 0
 
   /** `write`: how much the transaction had written then. */
   add(from: Key, to: Key | undefined, write: number): void {
-    this.#hasMoved ||= to !== undefined
-    if (this.#hasMoved || this.#steps.length < LISTED_MAX) this.#steps.push({ from, to, write })
+    if (to !== undefined || this.#steps.length < LISTED_MAX || this.#isTouched(from))
+      this.#steps.push({ from, to, write })
     else (this.#replaced ??= new Replaced()).add(from, write)
   }
 
   rollbackTo(write: number): void {
     while ((this.#steps.at(-1)?.write ?? 0) > write) this.#steps.pop()
+    this.#entered = Math.min(this.#entered, this.#steps.length)
     this.#replaced?.rollbackTo(write)
+  }
+
+  #isTouched(key: Key): boolean {
+    while (this.#entered < this.#steps.length) {
+      const { from, to } = this.#steps[this.#entered++]!
+      if (to !== undefined) this.#touched.add(from).add(to)
+    }
+    return this.#touched.has(key)
   }
 
   /** Where the row is now that had this key when so much was written. */
@@ -80,6 +92,8 @@ export class OwnMoves {
         origins.set(from, undefined)
       } else {
         if (origin !== undefined) places.set(origin, to)
+        // An earlier transaction may have deleted the row that had this key.
+        if (!places.has(to)) places.set(to, undefined)
         origins.delete(from)
         origins.set(to, origin)
       }
@@ -93,9 +107,9 @@ export class Moves {
   #commits: { readonly at: Timestamp; readonly places: Places }[] = []
 
   /** `watermark`: the oldest snapshot in use; what only older ones could ask for goes. */
-  add(at: Timestamp, places: Places, watermark: Timestamp): void {
+  add(at: Timestamp, own: OwnMoves, watermark: Timestamp): void {
     this.#commits = this.#commits.filter((commit) => commit.at > watermark)
-    if (at > watermark) this.#commits.push({ at, places })
+    if (at > watermark) this.#commits.push({ at, places: own.whole() })
   }
 
   /** Where the row is now that had this key at the snapshot; undefined when another has its place. */

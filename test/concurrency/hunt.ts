@@ -5,7 +5,7 @@
  *
  * Where PostgreSQL's answer depends on which of several sessions goes on first, each of its answers is right. Of each kind of
  * difference, the first failing program is shrunk, printed, and kept in FOLDER. Ends with 1 when there is a difference.
- * With --accepted, the accepted ones are printed too.
+ * With --accepted, the accepted ones are printed too. With --keys, the programs are those of reused-keys.ts.
  *
  * With --record, nothing is shrunk, and the first 300 in which somebody waits and both answer alike become programs.txt:
  * `npm test` replays them (replay.test.ts).
@@ -19,6 +19,7 @@ import { difference } from './difference.ts'
 import { generate } from './generate.ts'
 import { Pair, Servers } from './pair.ts'
 import { type Program, writePrograms } from './program.ts'
+import { reusingKeys } from './reused-keys.ts'
 import { serializableReason } from './serializable.ts'
 import { shrink } from './shrink.ts'
 
@@ -31,6 +32,7 @@ const { values } = parseArgs({
     stages: { type: 'string', default: '3' },
     keep: { type: 'string' },
     accepted: { type: 'boolean', default: false },
+    keys: { type: 'boolean', default: false },
     record: { type: 'boolean', default: false },
   },
 })
@@ -46,7 +48,7 @@ const recorded = new Map<number, string>()
 let next = first
 
 async function examine(pair: Pair, seed: number): Promise<void> {
-  const program = generate(seed)
+  const program = (values.keys ? reusingKeys : generate)(seed)
   const [expected, got] = await pair.playBoth(program)
   const isEqual = expected.text === got.text
   const isWorthRecording = values.record && isEqual && got.text.includes('\n… waits for')

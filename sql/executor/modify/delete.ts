@@ -99,7 +99,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
         const at = place?.run ?? run
         if (place !== undefined) isShown = at.triggers?.changesRows('delete') === true
         hasOthers ||= x.txn.written !== written
-        if ((again || isShown || hasOthers) && isDone(x.txn, key, isShown ? 'update' : 'delete')) {
+        if ((again || isShown || hasOthers) && isDone(x.txn, key, isShown ? 'update' : 'delete', isNewest)) {
           from = undefined
           break
         }

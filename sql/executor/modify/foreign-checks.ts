@@ -140,7 +140,10 @@ function isSeen(x: Execution, { env, parentTable }: ForeignKey, { path, writer }
   }
   // One that others have deleted comes before the transaction's own with that key.
   if (txn.allAt([key]).length > 1) throw changedMeanwhile()
-  if (seen !== rowOf(txn.getNewest(key)) || (txn.isChanged(seen) && !keepsKey(txn, seen, writer.table, env)))
+  if (
+    seen !== rowOf(txn.getNewest(key)) ||
+    (txn.isChanged(seen) && !txn.hasWritten(seen) && !keepsKey(txn, seen, writer.table, env))
+  )
     throw changedMeanwhile()
   return true
 }

@@ -110,7 +110,7 @@ function* locked(
     const awaitsChange = answer instanceof Promise && !x.txn.isChanged(key)
     if (answer instanceof Promise) yield new Pause(answer)
     // The transaction itself has changed it since: to a cursor such a row is gone.
-    if (x.txn.hasHidden(key)) return 'skipped'
+    if (x.txn.changer(key) !== undefined) return 'skipped'
     if (!(awaitsChange ? x.txn.isChanged(key) : isLost())) continue
     const conflict = x.txn.conflict(key)
     if (conflict !== undefined) throw onlyLocked(conflict)

@@ -134,7 +134,7 @@ function* merged(merge: Merge, x: Execution): Steps {
           holder.merges = true
           if (holder.triggers !== undefined) holder.triggers.assigned = assignedIn(assigned, place.columns)
         }
-        const changer = x.txn.changer(key)
+        const changer = x.txn.changer(key, isNewest)
         if (changer === 'itself') throw twice()
         if (changer === 'inner') {
           const isShown = kind !== 'insert' && holder.triggers?.changesRows(kind) === true

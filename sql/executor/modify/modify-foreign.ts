@@ -15,6 +15,7 @@
  */
 
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
+import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
 import type { Catalog, ConstraintRow, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
 import { type KeyDuty, keyTriggerState } from '../../catalog/descriptors/key-triggers.ts'
 import { ancestorsOf, membersOf } from '../../catalog/partitions/partitions.ts'
@@ -124,23 +125,21 @@ export class ForeignQueue {
   }
 
   /** `isOwn`: the transaction itself has written `old`. */
-  updated(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
-    this.#referencesChanged(writer, key, old, newKey, row, isOwn)
+  updated(writer: TableWriter, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
+    this.#referencesChanged(writer, old, newKey, row, isOwn)
     this.#tell(this.#triggers(writer)?.after('update', old, row))
     this.#gather(writer, 'update', old, row)
   }
 
-  #referencesChanged(writer: TableWriter, key: Key, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
+  #referencesChanged(writer: TableWriter, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
     // Actions come before checks: a row may point at itself.
     this.#parentsChanged(writer, old, row)
     for (const constraint of writer.foreignKeys) {
       if (!this.#fires(writer, constraint, 'child-update')) continue
       const fk = this.#foreignKey(writer.table, constraint)
-      // A deferred check of the row at its old place no longer finds it.
-      const moved = key !== newKey && this.#x.deferred?.waits(constraint) === true
-      // PostgreSQL looks for the parent again whenever a row's last version is the transaction's own.
-      if (moved || isOwn || fk.childPositions.some((at) => old[at] !== row[at]))
-        this.#child(writer, constraint, newKey, row)
+      // PostgreSQL looks for the parent again whenever a row's last version is the transaction's own. Only then can a
+      // deferred check be waiting, which no longer finds a row whose key has changed.
+      if (isOwn || fk.childPositions.some((at) => old[at] !== row[at])) this.#child(writer, constraint, newKey, row)
     }
   }
 
@@ -345,9 +344,10 @@ export class ForeignQueue {
     if (whole.triggers !== undefined) yield* whole.triggers.begin(operation)
     for (const part of parts) {
       const run = this.table(part.childTable)
+      const { written } = x.txn
       for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY)) {
         refuseReplaced(x, fk, operation)
-        yield* this.#change(whole, run, part, old, child, (from) =>
+        yield* this.#change(whole, run, part, old, child, written, (from) =>
           operation === 'delete' ? undefined : part.changed(x, action, from, now, fk),
         )
         if (x.sliceOver()) yield SLICE_OVER
@@ -359,19 +359,31 @@ export class ForeignQueue {
     if (action === 'set-default') yield* noAction(x, fk, old, true)
   }
 
-  /** Changes a child, unless it points elsewhere by the time that it is locked. `changed` undefined: it is deleted. */
+  /** Changes a child, unless it points elsewhere by the time that it is locked. `written`: when it was found. `changed` undefined: it is deleted. */
   *#change(
     whole: TableRun,
     run: TableRun,
     fk: ForeignKey,
     parent: Row,
     child: Child,
+    written: number,
     changed: (from: Row) => MutableRow | undefined,
   ): Waits<void> {
     const { txn } = this.#x
     let { key, row: from } = child
-    let isNewest = false
+    let isNewest = child.version === OWN_WRITE
+    let isStale = txn.hasWrittenSince(key, written)
+    let strength: LockStrength = 'no-key-update'
     for (;;) {
+      if (isStale) {
+        const place = yield* newestPlace(txn, child.key, strength, child.version)
+        const found = place && txn.getNewest(place)
+        if (place === undefined || found === undefined) return txn.unlock(key)
+        key = place
+        from = fk.child.read(found.buffer, found.start)
+        if (!fk.equals(this.#x)(parent, pick(from, fk.childPositions))) return
+        isNewest = true
+      }
       let next = changed(from)
       let wait: NotYet | undefined
       const operation = next === undefined ? 'delete' : 'update'
@@ -396,21 +408,8 @@ export class ForeignQueue {
         for (wait = work(); wait !== undefined && wait !== CHANGED; wait = work()) yield new Pause(wait)
         if (wait === undefined) return
       }
-      const place = yield* newestPlace(
-        txn,
-        child.key,
-        operation === 'delete' ? 'update' : 'no-key-update',
-        child.version,
-      )
-      const found = place && txn.getNewest(place)
-      if (place === undefined || found === undefined) {
-        txn.unlock(key)
-        return
-      }
-      key = place
-      from = fk.child.read(found.buffer, found.start)
-      if (!fk.equals(this.#x)(parent, pick(from, fk.childPositions))) return
-      isNewest = true
+      if (operation === 'delete') strength = 'update'
+      isStale = true
     }
   }
 }

@@ -85,8 +85,8 @@ export const changedByTrigger = (operation: 'update' | 'delete' | 'update or del
  * Whether the statement has changed the row already, which it does once. 27000 where a function that it calls has; a row that a
  * trigger is to be shown is always one "to be updated".
  */
-export function isDone(txn: Txn, key: Key, operation: 'update' | 'delete'): boolean {
-  const changer = txn.changer(key)
+export function isDone(txn: Txn, key: Key, operation: 'update' | 'delete', isNewest: boolean): boolean {
+  const changer = txn.changer(key, isNewest)
   if (changer === 'inner') throw changedByTrigger(operation)
   return changer === 'itself'
 }
@@ -499,7 +499,7 @@ export class TableRun {
     const found = this.#txn.getNewest(entry)
     if (found === undefined) return this.#lockNew(entry)
     // It may have been locked while the row was only coming: whoever changes that row now needs the lock.
-    if (!this.#txn.hasWritten(entry)) this.#txn.unlock(entry)
+    this.#txn.unlock(entry)
     // Whoever changes the row may yet take its entry away.
     const waiting = outlastAny(this.#txn, [entry, found.buffer.latin1Slice(found.start, found.end) as Key])
     if (waiting === undefined) throw this.#violation(index.writer.relation, index.values(row), entry)
@@ -600,7 +600,7 @@ export class TableRun {
     this.#queue.versions?.push(this.versionAt(newKey))
     if (this.triggers?.readsVersions === true)
       this.triggers.versions = { old: this.triggers.versions?.old, new: this.versionAt(newKey) }
-    if (this.#watched) this.#queue.updated(this.writer, key, old, newKey, row, this.#isOwn)
+    if (this.#watched) this.#queue.updated(this.writer, old, newKey, row, this.#isOwn)
     return undefined
   }
 

@@ -141,7 +141,7 @@ export function* lockAndRead(
   /** Nobody has to wait for a row that is not there. A statement that runs again after its wait had the lock before the mark. */
   const letGo = () => {
     txn.rollbackTo(mark)
-    if (txn.getNewest(key) === undefined && !txn.hasWritten(key)) txn.unlock(key)
+    if (txn.getNewest(key) === undefined) txn.unlock(key)
   }
   if (row === undefined && !isOvertaken) letGo()
   else if (isOvertaken || isLost()) {

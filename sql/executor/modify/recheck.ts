@@ -89,6 +89,7 @@ export function* newestPlace(
   let locked = key
   for (;;) {
     const place = placeNow(txn, key, version)
+    if (place === locked && place !== key) txn.keepLock(place)
     if (place === undefined || place === locked) return place
     txn.unlock(locked)
     const granted = txn.lock(place, strength, 'wait')

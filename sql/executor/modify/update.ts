@@ -126,7 +126,7 @@ function* updated(update: Update, x: Execution): Steps {
         }
         while ((next = repeatable(x, values, from)) === undefined) yield stopOf(x)
         hasOthers ||= x.txn.written !== written
-        if ((again || isShown || hasOthers) && isDone(x.txn, key, 'update')) {
+        if ((again || isShown || hasOthers) && isDone(x.txn, key, 'update', isNewest)) {
           next = undefined
           break
         }
