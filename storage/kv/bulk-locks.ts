@@ -30,6 +30,7 @@ export class BulkLocks implements Bulk {
 
   /** True when the lock needs no entry. Share locks and contended keys go the ordinary way. */
   acquire(key: Key, mode: number): boolean {
+    if (key === this.#pending) return true
     if (mode < STRENGTH_NUMBER['no-key-update'] || !this.#table.isFree(this.owner, key)) return false
     this.enterPending()
     this.#pending = key

@@ -385,8 +385,8 @@ export interface Txn {
   lockNew(key: Key): Promise<boolean> | boolean | undefined
   /** After `lock`, where the row turns out to be gone: nobody has to wait for it. A key that is written stays locked. */
   unlock(key: Key): void
-  /** So does one that a row was followed to, whichever row the snapshot has there. */
-  keepLock(key: Key): void
+  /** The same where another row may have the key by now: a lock that was taken for that one stays. */
+  leave(key: Key): void
   /** After `lock`: whether others have changed the row that the statement reads by this key. */
   isChanged(key: Key): boolean
   /** Whether others have committed anything there since the snapshot. */

@@ -77,7 +77,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
   #hasRemoved = false
-  #followed: Set<Key> | undefined
+  /** The key whose lock was taken last, until the row that has it now is used. */
+  #lockedInVain: Key | undefined
   #excludesWriters = false
   #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
@@ -347,6 +348,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   getNewest(key: Key): Found | undefined {
+    if (key === this.#lockedInVain) this.#lockedInVain = undefined
     if (this.#writes !== undefined) {
       const own = this.#writes.lookup(key)
       if (own !== undefined) return foundIn(this.#writes, own)
@@ -490,7 +492,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
       isSeen && strength !== 'key-share' && this.isolation !== 'read-committed'
         ? () => this.#isSurelyChanged(key)
         : undefined
-    return this.#lockRow(key, STRENGTH_NUMBER[strength], policy, BULK_FROM, isVain)
+    const held = this.owner.held[0].length
+    const answer = this.#lockRow(key, STRENGTH_NUMBER[strength], policy, BULK_FROM, isVain)
+    if (answer instanceof Promise || this.owner.held[0].length > held) this.#lockedInVain = key
+    return answer
   }
 
   /** Asked while another transaction ends, which must not fail: this one looks again when it has the lock. */
@@ -509,11 +514,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   unlock(key: Key): void {
-    if (!this.hasWritten(key) && this.#followed?.has(key) !== true)
-      this.#store.lockTables.rows.releaseLate(this.owner, key)
+    if (!this.hasWritten(key)) this.#store.lockTables.rows.releaseLate(this.owner, key)
   }
-  keepLock(key: Key): void {
-    ;(this.#followed ??= new Set()).add(key)
+  leave(key: Key): void {
+    if (key === this.#lockedInVain || this.getNewest(key) === undefined) this.unlock(key)
   }
 
   /** Once `bulkFrom` rows are locked the buffered writes stand for their locks. */
@@ -539,7 +543,18 @@ export class KvTxn extends SnapshotHolder implements Txn {
   isChanged(key: Key): boolean {
     if (this.hasBeneath && isBeneath(key)) return true
     this.#supersedes = true
-    return this.#store.range.isNewerThan(key, this.snapshot) && !this.#seesOwn(key)
+    if (this.#store.range.isNewerThan(key, this.snapshot) && !this.#seesOwn(key)) return true
+    // While it waits, the row has yet to change.
+    if (key === this.#lockedInVain && !this.#awaitsRow(key)) this.#lockedInVain = undefined
+    return false
+  }
+
+  #awaitsRow(key: Key): boolean {
+    return (
+      this.#bulk === undefined &&
+      key !== this.owner.held[0].at(-1) &&
+      this.#store.lockTables.rows.heldBy(this.owner, key) === 0
+    )
   }
 
   /** What the statement itself has put at a key does not count: it may be another row than the one that it reads there. */
@@ -573,16 +588,22 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   whereIs(key: Key, version = this.snapshot): Key | undefined {
-    const { moves, engine, range } = this.#store
-    const place = moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
-    if (place === undefined || version === OWN_WRITE || !this.hasHidden(place) || this.#seesOwn(place)) return place
-    // Where others had deleted the row, the statement has put another.
-    return engine.get(place, range.visible) === undefined ? undefined : place
+    const place = this.#store.moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
+    if (place === undefined || version === OWN_WRITE || this.#hidden === undefined) return place
+    return this.#isRefilled(place, this.#hidden) ? undefined : place
+  }
+  /** Others have deleted the stored row, and this transaction has put another there since it had written so much. */
+  #isRefilled(key: Key, written: number): boolean {
+    const entry = this.#writes?.lookup(key)
+    if (entry === undefined || this.#writes!.asOf(entry, written) !== undefined) return false
+    return this.#store.engine.get(key, this.#store.range.visible) === undefined
   }
   whereWas(key: Key, { snapshot, hiddenFrom }: ReadView, wasLocked: boolean): Key | undefined {
     // Above READ COMMITTED what others have done is met by whoever changes the row.
     const isFree = !wasLocked && this.isolation === 'read-committed'
     const place = isFree ? this.#store.moves.follow(key, snapshot) : key
+    if (place !== undefined && !wasLocked && hiddenFrom !== undefined && this.#isRefilled(place, hiddenFrom))
+      return isFree ? undefined : this.seenAs(place)
     return this.#moves === undefined || place === undefined ? place : this.#moves.follow(place, hiddenFrom ?? 0)
   }
 

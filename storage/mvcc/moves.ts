@@ -88,7 +88,8 @@ export class OwnMoves {
       const origin = origins.has(from) ? origins.get(from) : from
       if (to === undefined) {
         // The row that began here may have been moved before; this is the end of the one that was here last.
-        if (origin !== undefined && (origin !== from || !places.has(from))) places.set(origin, undefined)
+        if (origin !== undefined && (origin !== from || !places.has(from) || places.get(from) === from))
+          places.set(origin, undefined)
         origins.set(from, undefined)
       } else {
         if (origin !== undefined) places.set(origin, to)

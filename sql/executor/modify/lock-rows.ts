@@ -9,12 +9,11 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { WaitPolicy } from '../../../storage/kv/kv.ts'
 import { KvError } from '../../../storage/range/errors.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { type Execution, type MutableRow, type Operator, Pause, type Steps } from '../operator.ts'
 import { compileLockedPoint, type LockedPoint, lockAndRead } from './modify-target.ts'
-import { type Again, compileRecheck, keepsKey, type LockedTable } from './recheck.ts'
+import { type Again, compileRecheck, keepsKey, type LockedTable, lockRow } from './recheck.ts'
 
 type LockRowsPlan = Extract<Plan, { kind: 'lock-rows' }>
 
@@ -104,7 +103,7 @@ function* locked(
       x.txn.isChanged(key) && !(lock.strength === 'key-share' && keepsKey(x.txn, key, lock.table, env))
     // With a snapshot that is kept, whoever has locked a row that was changed since is not waited for, nor passed by.
     if (x.txn.isolation !== 'read-committed' && isLost()) throw onlyLocked(x.txn.conflict(key))
-    const answer = lockOne(x, key, lock.strength, lock.policy, lock.table.name)
+    const answer = lockRow(x.txn, key, lock)
     if (answer === false) return 'skipped'
     // Even FOR KEY SHARE takes the change of one that it has had to wait for.
     const awaitsChange = answer instanceof Promise && !x.txn.isChanged(key)
@@ -121,23 +120,7 @@ function* locked(
 
 /** A row of pg_class: its lock keeps DDL and GRANT off the relation. It is shown as the statement found it, unless it is gone. */
 function* lockedDescriptor(lock: Lock, key: Key, x: Execution): Generator<Pause, 'locked' | 'skipped', undefined> {
-  const answer = lockOne(x, key, lock.strength, lock.policy, lock.table.name)
+  const answer = lockRow(x.txn, key, lock)
   if (answer instanceof Promise) yield new Pause(answer)
   return answer === false || (x.txn.isChanged(key) && x.txn.getNewest(key) === undefined) ? 'skipped' : 'locked'
-}
-
-function lockOne(
-  x: Execution,
-  key: Key,
-  strength: LockRowsPlan['locks'][number]['strength'],
-  policy: 'wait' | 'nowait' | 'skip',
-  name: string,
-) {
-  try {
-    return x.txn.lock(key, strength, policy)
-  } catch (error) {
-    if (error instanceof KvError && error.reason.kind === 'lock-not-available')
-      throw sqlError('55P03', `could not obtain lock on row in relation "${name}"`)
-    throw error
-  }
 }

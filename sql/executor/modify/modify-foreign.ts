@@ -15,7 +15,7 @@
  */
 
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
-import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
+import { type LockStrength, OTHER_PARTITION, OWN_WRITE } from '../../../storage/kv/kv.ts'
 import type { Catalog, ConstraintRow, RelationRow, TriggerOperation } from '../../catalog/catalog.ts'
 import { type KeyDuty, keyTriggerState } from '../../catalog/descriptors/key-triggers.ts'
 import { ancestorsOf, membersOf } from '../../catalog/partitions/partitions.ts'
@@ -37,7 +37,7 @@ import {
 } from './foreign-checks.ts'
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
 import { exclusionCheck, isAlone, uniqueCheck } from './late-checks.ts'
-import { CHANGED, type NotYet, TableRun } from './modify-rows.ts'
+import { CHANGED, changedByTrigger, type NotYet, TableRun } from './modify-rows.ts'
 import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
@@ -376,9 +376,13 @@ export class ForeignQueue {
     let strength: LockStrength = 'no-key-update'
     for (;;) {
       if (isStale) {
-        const place = yield* newestPlace(txn, child.key, strength, child.version)
+        let place = yield* newestPlace(txn, child.key, { strength }, child.version)
+        // Another child's trigger may have moved it.
+        if (place !== undefined && txn.hasWrittenSince(place, written))
+          place = txn.whereWas(place, { snapshot: txn.snapshot, hiddenFrom: written }, true)
+        if (place === OTHER_PARTITION) throw changedByTrigger('update')
         const found = place && txn.getNewest(place)
-        if (place === undefined || found === undefined) return txn.unlock(key)
+        if (place === undefined || found === undefined) return txn.leave(key)
         key = place
         from = fk.child.read(found.buffer, found.start)
         if (!fk.equals(this.#x)(parent, pick(from, fk.childPositions))) return

@@ -153,7 +153,7 @@ export function* lockAndRead(
     if (newest !== undefined) return changed
     letGo()
     // The row stays locked where it is now, as PostgreSQL has it, although it is none of the statement's.
-    if (place !== undefined && place !== key) yield* newestPlace(txn, key, point.strength)
+    if (place !== undefined && place !== key) yield* newestPlace(txn, key, point)
     return undefined
   }
   return row

@@ -7,7 +7,8 @@
  *         row of the scan   n = 1, changed      → n = 5, id < 3 still holds → 6
  */
 import type { Key, Timestamp } from '../../../storage/keys/brand.ts'
-import { type Found, type LockStrength, OTHER_PARTITION, type Txn } from '../../../storage/kv/kv.ts'
+import { type Found, type LockStrength, OTHER_PARTITION, type Txn, type WaitPolicy } from '../../../storage/kv/kv.ts'
+import { KvError } from '../../../storage/range/errors.ts'
 import { NO_CTID } from '../../access/stamp.ts'
 import { CTID, VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
@@ -27,6 +28,7 @@ export interface LockedTable {
   /** Where its rows' key stands in the operator's input row. */
   readonly key: number
   readonly strength: LockStrength
+  readonly policy?: WaitPolicy
 }
 
 /** The row with what has changed in it; undefined when it is none of the statement's rows any more. */
@@ -47,9 +49,10 @@ export function compileRecheck(
       return function* (row) {
         const whole: Value[] = []
         const places: (Key | null)[] = []
-        for (const [i, { table, key, strength }] of tables.entries()) {
+        for (const [i, locked] of tables.entries()) {
+          const { table, key } = locked
           const old = row[key] as Key | null
-          const place = old === null ? null : yield* newestPlace(x.txn, old, strength)
+          const place = old === null ? null : yield* newestPlace(x.txn, old, locked)
           const found = place === null || place === undefined ? undefined : x.txn.getNewest(place)
           const to = found === undefined ? undefined : others[i]?.(place!)
           const writer = tableWriter(to?.table ?? table, env)
@@ -60,7 +63,7 @@ export function compileRecheck(
             const isSame = place === old && !x.txn.isChanged(old!)
             whole.push(isSame ? writer.stamps.column(CTID, old!, found.buffer, found.start, found.end) : NO_CTID)
           } else if (old !== null) {
-            x.txn.unlock(old)
+            x.txn.leave(old)
             return undefined
           } else for (let i = 0; i <= writer.live.length + VERSION_COLUMNS.length; i++) whole.push(null)
           places.push(place ?? null)
@@ -79,20 +82,34 @@ export function compileRecheck(
   }
 }
 
+/** Only NOWAIT needs the table, to name it. */
+type Locking = Pick<LockedTable, 'strength' | 'policy'> & { readonly table?: RelationRow }
+
+/** Throws 55P03. */
+export function lockRow(txn: Txn, key: Key, { strength, policy = 'wait', table }: Locking): ReturnType<Txn['lock']> {
+  try {
+    return txn.lock(key, strength, policy)
+  } catch (error) {
+    if (table !== undefined && error instanceof KvError && error.reason.kind === 'lock-not-available')
+      throw sqlError('55P03', `could not obtain lock on row in relation "${table.name}"`)
+    throw error
+  }
+}
+
 /** Follows a row to where an update of its key has put it, and locks it there. */
 export function* newestPlace(
   txn: Txn,
   key: Key,
-  strength: LockStrength,
+  how: Locking,
   version?: Timestamp,
 ): Generator<Pause, Key | undefined, undefined> {
   let locked = key
   for (;;) {
     const place = placeNow(txn, key, version)
-    if (place === locked && place !== key) txn.keepLock(place)
     if (place === undefined || place === locked) return place
-    txn.unlock(locked)
-    const granted = txn.lock(place, strength, 'wait')
+    txn.leave(locked)
+    const granted = lockRow(txn, place, how)
+    if (granted === false) return undefined
     if (granted instanceof Promise) yield new Pause(granted)
     locked = place
   }
