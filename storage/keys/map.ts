@@ -216,9 +216,14 @@ export const VERSIONED_SPANS: readonly KeySpan[] = [
 /** How many characters of a table key name its index: two keys that share them are neighbours in one index. */
 export function indexPrefixLength(key: Key): number {
   let at = 1
-  for (let part = 0; part < 3 && at < key.length; part++) {
-    const first = key.charCodeAt(at)
-    at += first <= ONE_BYTE_MAX ? 1 : 1 + first - ONE_BYTE_MAX
-  }
+  for (let part = 0; part < 3 && at < key.length; part++) at = afterVarint(key, at)
   return Math.min(at, key.length)
 }
+
+/** A table's row, not an entry of one of its indexes. */
+export function isRowKey(key: Key): boolean {
+  if (key.charCodeAt(0) !== SPACE.table) return false
+  return key.charCodeAt(afterVarint(key, afterVarint(key, 1))) === PRIMARY_INDEX
+}
+
+const afterVarint = (key: Key, at: number): number => at + 1 + Math.max(0, key.charCodeAt(at) - ONE_BYTE_MAX)

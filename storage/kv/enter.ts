@@ -2,8 +2,10 @@
  * Enters a draft (draft.ts) into its transaction: the same locks and writes, in the same order, as if its statements had run here
  * and had taken a little longer. Nothing is waited for. Where they would have waited, or met a newer row, all is taken back.
  */
+
 import type { Key, Timestamp } from '../keys/brand.ts'
 import { invariant } from '../keys/invariant.ts'
+import { isRowKey } from '../keys/map.ts'
 import { LOCK_STRENGTHS, TABLE_LOCK_MODES } from '../mvcc/lock-modes.ts'
 import { KvError } from '../range/errors.ts'
 import { STEP, STEP_WORDS } from './draft.ts'
@@ -50,6 +52,7 @@ function tookSteps(store: LocalKv, txn: KvTxn, [snapshot, , steps]: Draft): bool
         break
       case STEP.lockNew:
         if (txn.lockNew(key, 'skip') === false || store.range.isNewerThan(key, snapshot)) return false
+        if (isRowKey(key)) txn.noteNewRow(key)
         break
       case STEP.unchanged:
         if (store.range.isNewerThan(key, snapshot)) return false

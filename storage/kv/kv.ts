@@ -26,7 +26,7 @@ export { rowTimestamp } from '../engine/page.ts'
 /** Lock modes and their conflicts are mvcc's; SQL names them through this door. */
 export type { LockStrength, TableLockMode, WaitPolicy } from '../mvcc/lock-modes.ts'
 export { modeTitle, TABLE_LOCK_MODES } from '../mvcc/lock-modes.ts'
-export { OTHER_PARTITION } from '../mvcc/moves.ts'
+export { OTHER_PARTITION } from '../mvcc/own-moves.ts'
 /** The version timestamp of a row that the transaction itself wrote. */
 export { isOwnRow, OWN_WRITE } from '../mvcc/own-writes.ts'
 /** What a commit wrote under a prefix, for those who keep something derived from it. */
@@ -128,8 +128,8 @@ export interface Kv {
    * still arrive. In a cluster its primary knows.
    */
   isCommitted(commit: CommitMark): boolean | undefined
-  /** Transactions that a snapshot does not see: those that run, and those that committed after it. Ascending. */
-  unseenBy(snapshot: Timestamp): readonly TxnId[]
+  /** Transactions that its snapshot does not see: all `from` a number on, and those that were `running` then, ascending. */
+  unseenBy(txn: Txn): { readonly from: number; readonly running: readonly TxnId[] }
   /**
    * Unversioned state outside of transactions (sequences). A put is ordered before every later commit and becomes
    * durable with it; it is not rolled back. Reads see it at once.

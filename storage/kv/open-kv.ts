@@ -153,7 +153,7 @@ export class LocalKv implements Kv {
   }
 
   committed(id: TxnId, at: Timestamp): void {
-    this.#outcomes.committed(id, at, this.watermark())
+    this.#outcomes.committed(id, at, this.snapshots)
     this.otherThreads?.committed()
   }
 
@@ -192,9 +192,11 @@ export class LocalKv implements Kv {
     return at > collected && !this.range.mayArrive(at) ? false : undefined
   }
 
-  unseenBy(snapshot: Timestamp): readonly TxnId[] {
-    const running = Array.from(this.#active, (txn) => txn.id)
-    return [...new Set([...running, ...this.#outcomes.after(snapshot)])].sort((a, b) => a - b)
+  unseenBy(txn: Txn): ReturnType<Kv['unseenBy']> {
+    invariant(txn instanceof KvTxn, 'a transaction of this store')
+    const ids = new Set([...Array.from(this.#active, ({ id }) => id), ...this.#outcomes.after(txn.snapshot)])
+    const from = txn.lastTxnId + 1
+    return { from, running: [...ids].filter((id) => id < from).sort((a, b) => a - b) }
   }
 
   // ---- what transactions use

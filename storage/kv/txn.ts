@@ -10,7 +10,7 @@ import { PAGE_HEADER_BYTES } from '../engine/engine.ts'
 import { nextRow, u32 } from '../engine/page.ts'
 import { type Key, type Timestamp, type TxnId, txnId } from '../keys/brand.ts'
 import { invariant } from '../keys/invariant.ts'
-import { type KeySpan, LAST_KEY, prefixSpan, successor } from '../keys/map.ts'
+import { isRowKey, type KeySpan, LAST_KEY, prefixSpan, successor } from '../keys/map.ts'
 import { printKey } from '../keys/print.ts'
 import { beneath, isBeneath, onTop } from '../mvcc/beneath.ts'
 import type { SerialTxn } from '../mvcc/dependencies.ts'
@@ -18,7 +18,8 @@ import { Depths } from '../mvcc/depths.ts'
 import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
-import { OTHER_PARTITION, OwnMoves } from '../mvcc/moves.ts'
+import { tableOf } from '../mvcc/moves.ts'
+import { OTHER_PARTITION, OwnMoves } from '../mvcc/own-moves.ts'
 import { foundIn, MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
 import { SnapshotHolder } from '../mvcc/snapshots.ts'
@@ -76,7 +77,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
   readonly #depths = new Depths()
   /** Some stored row may have been replaced or removed: garbage collection wants to know. */
   #supersedes = false
-  #hasRemoved = false
+  /** The tables that it has removed rows from, and the last of them. */
+  #vacated: Set<Key> | undefined
+  #lastVacated: Key = LAST_KEY
   /** The key whose lock was taken last, until the row that has it now is used. */
   #lockedInVain: Key | undefined
   #excludesWriters = false
@@ -102,6 +105,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#room = Math.min(FREE_BYTES, store.txnBytesMax)
     this.#kept = new KeptSnapshots(store.snapshots, this)
     store.begun(this)
+    this.lastTxnId = this.id
     store.snapshots.take(this, store.range.visible)
   }
 
@@ -281,6 +285,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   #takeSnapshot(): void {
     const { snapshots, range } = this.#store
+    this.lastTxnId = range.lastTxnId
     if (this.snapshot === range.visible) return
     this.#kept.leaveScans()
     snapshots.take(this, range.visible)
@@ -570,8 +575,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (this.isolation === 'read-committed') return undefined
     if (this.hasBeneath && isBeneath(key)) return this.conflict(onTop(key))
     // A row that has another key now was updated.
-    const place = this.whereIs(key) ?? key
-    const deleted = place !== OTHER_PARTITION && this.#store.engine.get(place, this.#store.range.visible) === undefined
+    const place = this.whereIs(key)
+    const { engine, range } = this.#store
+    const deleted = place === undefined || (place !== OTHER_PARTITION && engine.get(place, range.visible) === undefined)
     return new KvError({ kind: 'write-conflict', key, deleted })
   }
 
@@ -588,9 +594,15 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   whereIs(key: Key, version = this.snapshot): Key | undefined {
-    const place = this.#store.moves.follow(key, Math.max(version, this.snapshot) as Timestamp)
+    const place = this.#follow(key, Math.max(version, this.snapshot) as Timestamp)
     if (place === undefined || version === OWN_WRITE || this.#hidden === undefined) return place
     return this.#isRefilled(place, this.#hidden) ? undefined : place
+  }
+  #follow(key: Key, since: Timestamp): Key | undefined {
+    const { moves, range } = this.#store
+    if (moves.forgotten.isAfter(key, since) && range.isNewerThan(key, since))
+      throw new KvError({ kind: 'write-conflict', key, deleted: false })
+    return moves.follow(key, since)
   }
   /** Others have deleted the stored row, and this transaction has put another there since it had written so much. */
   #isRefilled(key: Key, written: number): boolean {
@@ -601,7 +613,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   whereWas(key: Key, { snapshot, hiddenFrom }: ReadView, wasLocked: boolean): Key | undefined {
     // Above READ COMMITTED what others have done is met by whoever changes the row.
     const isFree = !wasLocked && this.isolation === 'read-committed'
-    const place = isFree ? this.#store.moves.follow(key, snapshot) : key
+    const place = isFree ? this.#follow(key, snapshot) : key
     if (place !== undefined && !wasLocked && hiddenFrom !== undefined && this.#isRefilled(place, hiddenFrom))
       return isFree ? undefined : this.seenAs(place)
     return this.#moves === undefined || place === undefined ? place : this.#moves.follow(place, hiddenFrom ?? 0)
@@ -649,7 +661,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   remove(key: Key): void {
-    this.#supersedes = this.#hasRemoved = true
+    this.#supersedes = true
+    if (!key.startsWith(this.#lastVacated) && isRowKey(key))
+      (this.#vacated ??= new Set()).add((this.#lastVacated = tableOf(key)))
     const writes = this.#writes ?? this.#buffer()
     if (writes.bytes > this.#room) this.#askForRoom(writes.bytes)
     writes.remove(key)
@@ -657,11 +671,16 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   noteNewRow(key: Key, from?: Key): void {
-    const writes = this.#writes
-    if (writes === undefined || !this.#hasRemoved) return
-    const before = writes.lookup(key)
-    if (before !== undefined && writes.isRemoval(before)) this.#noteMove(key, undefined)
+    const own = this.#vacated === undefined ? undefined : this.#writes?.lookup(key)
+    if (own === undefined ? from === undefined && this.#mayBeSeen(key) : this.#writes!.isRemoval(own))
+      this.#noteMove(key, undefined)
     if (from !== undefined) this.#noteMove(from, key)
+  }
+
+  /** Whether some snapshot may still have a row at this key, which is free. */
+  #mayBeSeen(key: Key): boolean {
+    const oldest = this.#store.watermark()
+    return this.#store.moves.vacated.isAfter(key, oldest) && this.#store.range.mayBeNewerThan(key, oldest)
   }
 
   noteLeft(key: Key): void {
@@ -781,11 +800,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)
         if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at, this.#replaced)
         store.committed(this.id, at)
-        if (this.#moves !== undefined) {
-          // Its own snapshot asks for nothing any more.
-          store.snapshots.release(this)
-          store.moves.add(at, this.#moves, store.watermark())
-        }
+        if (this.#moves !== undefined || this.#vacated !== undefined) this.#publishMoves(at)
       }
       // A prepared one has promised to commit: it keeps its writes and locks for the next try.
       if (this.#isPrepared && error !== undefined && !isInDoubt(error)) this.#state = 'active'
@@ -793,6 +808,18 @@ export class KvTxn extends SnapshotHolder implements Txn {
       done(error, at)
     }
     store.range.commit({ writes, check, addTo, makesRoom: hasRemovals, stamped: this.onCommitting }, finish)
+  }
+
+  #publishMoves(at: Timestamp): void {
+    const { moves, snapshots } = this.#store
+    // Its own snapshot asks for nothing any more.
+    snapshots.release(this)
+    const watermark = this.#store.watermark()
+    if (at > watermark) {
+      for (const table of this.#vacated ?? []) moves.vacated.note(table, at)
+      if (this.#moves !== undefined) moves.add(at, this.#moves.whole())
+    }
+    moves.trim(watermark)
   }
 
   heldLocks(): HeldLocks {

@@ -1,122 +1,151 @@
 /**
  * Rows that were given another key, and rows that took the key of a deleted one. A row is found by its key: who has waited for
  * one that was moved meanwhile must hear where it went, and who has waited for one that was replaced must not take the new one
- * for it. Kept as long as a snapshot knows such a row by its old key.
+ * for it.
  *
  *     update t set id = 2 where id = 1      commit 17:  1 → 2
  *     delete 5, insert 5                    commit 18:  5 → nowhere
  *     at a snapshot before 17               follow(1) = 2, follow(5) = undefined, follow(9) = 9
+ *
+ * A dump or an idle transaction may keep its snapshot for hours, and must neither slow commits down nor fill the heap. So commits
+ * are gathered in periods, each indexed by key. A period goes when no snapshot is older, or when too much has come after it.
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
-import { WriteBuffer } from './write-buffer.ts'
+import { indexPrefixLength } from '../keys/map.ts'
+import type { Moved } from './own-moves.ts'
 
-/** Where a row is that went to another partition: nobody follows it there. */
-export const OTHER_PARTITION = '' as Key
+/** A period ends with so many moves. */
+const PERIOD_MOVES = 4096
+/** So many moves are kept after the oldest period, about 150 bytes each. */
+export const MOVES_MAX = 250_000
 
-/** From a row's key before a transaction to its key after it. */
-type Places = (key: Key) => Key | undefined
+interface Move {
+  readonly at: Timestamp
+  readonly to: Key | undefined
+  /** Of the row that had the key before. */
+  readonly earlier?: Move | undefined
+}
 
-/** Beyond so many, replaced rows are kept outside the heap: a whole table may be deleted and loaded again. */
-const LISTED_MAX = 256
+interface Period {
+  readonly until: Timestamp
+  readonly size: number
+  /** What happened first to the key after `since`. */
+  first(key: Key, since: Timestamp): Move | undefined
+  /** The keys that rows have left for others. */
+  left(): Iterable<Key>
+}
 
-/** Keys whose rows were replaced before any row moved from or to them, so that their order does not matter. */
-class Replaced {
-  readonly keys = new WriteBuffer()
-  /** For each write of `keys`, how much the transaction had written then. */
-  readonly #writes: number[] = []
+class SmallCommits implements Period {
+  until = 0 as Timestamp
+  size = 0
+  readonly #newest = new Map<Key, Move>()
 
-  add(key: Key, write: number): void {
-    this.keys.remove(key)
-    this.#writes.push(write)
+  add(at: Timestamp, places: Moved['places']): void {
+    for (const [from, to] of places) this.#newest.set(from, { at, to, earlier: this.#newest.get(from) })
+    this.size += places.size
+    if (at > this.until) this.until = at
   }
 
-  rollbackTo(write: number): void {
-    while ((this.#writes.at(-1) ?? 0) > write) this.#writes.pop()
-    this.keys.rollbackTo(this.#writes.length)
+  first(key: Key, since: Timestamp): Move | undefined {
+    let first: Move | undefined
+    for (let move = this.#newest.get(key); move !== undefined && move.at > since; move = move.earlier) first = move
+    return first
   }
 
-  hasSince(key: Key, written: number): boolean {
-    const entry = this.keys.lookup(key)
-    return entry !== undefined && this.#writes[this.keys.writeOf(entry)]! >= written
+  *left(): Iterable<Key> {
+    for (const [key, newest] of this.#newest)
+      for (let move: Move | undefined = newest; move !== undefined; move = move.earlier)
+        if (move.to !== undefined) yield key
   }
 }
 
-/** The moves of one transaction, which savepoints can take back. */
-export class OwnMoves {
-  readonly #steps: { readonly from: Key; readonly to: Key | undefined; readonly write: number }[] = []
-  #replaced: Replaced | undefined
-  /** Keys that a row has left or reached, also where that was taken back. */
-  readonly #touched = new Set<Key>()
-  /** Of the steps, so many are among them: they are entered only when it matters. */
-  #entered = 0
+const largeCommit = (at: Timestamp, { places, replaced }: Moved): Period => ({
+  until: at,
+  size: places.size + (replaced?.count ?? 0),
+  first(key) {
+    if (replaced?.has(key) === true) return { at, to: undefined }
+    return places.has(key) ? { at, to: places.get(key) } : undefined
+  },
+  *left() {
+    for (const [from, to] of places) if (to !== undefined) yield from
+  },
+})
 
-  /** `write`: how much the transaction had written then. */
-  add(from: Key, to: Key | undefined, write: number): void {
-    if (to !== undefined || this.#steps.length < LISTED_MAX || this.#isTouched(from))
-      this.#steps.push({ from, to, write })
-    else (this.#replaced ??= new Replaced()).add(from, write)
+/** The prefix of the table's rows. */
+export const tableOf = (row: Key): Key => row.slice(0, indexPrefixLength(row)) as Key
+
+/** When something last happened to each table. */
+class TableTimes {
+  readonly #times = new Map<Key, Timestamp>()
+  #newest = 0
+
+  note(table: Key, at: Timestamp): void {
+    if (at > (this.#times.get(table) ?? 0)) this.#times.set(table, at)
+    this.#newest = Math.max(this.#newest, at)
   }
 
-  rollbackTo(write: number): void {
-    while ((this.#steps.at(-1)?.write ?? 0) > write) this.#steps.pop()
-    this.#entered = Math.min(this.#entered, this.#steps.length)
-    this.#replaced?.rollbackTo(write)
+  isAfter(row: Key, since: Timestamp): boolean {
+    return this.#newest > since && (this.#times.get(tableOf(row)) ?? 0) > since
   }
 
-  #isTouched(key: Key): boolean {
-    while (this.#entered < this.#steps.length) {
-      const { from, to } = this.#steps[this.#entered++]!
-      if (to !== undefined) this.#touched.add(from).add(to)
+  /** The first entry is looked at, so that tables that were dropped go in time. */
+  trim(watermark: Timestamp): void {
+    for (const [table, at] of this.#times) {
+      this.#times.delete(table)
+      if (at <= watermark) continue
+      this.#times.set(table, at)
+      return
     }
-    return this.#touched.has(key)
-  }
-
-  /** Where the row is now that had this key when so much was written. */
-  follow(key: Key, written: number): Key | undefined {
-    if (this.#replaced?.hasSince(key, written) === true) return undefined
-    let place: Key | undefined = key
-    for (const { from, to, write } of this.#steps) if (write >= written && from === place) place = to
-    return place
-  }
-
-  /** From where each row was before the transaction to where it is now. */
-  whole(): Places {
-    const places = new Map<Key, Key | undefined>()
-    /** By a row's present key; undefined: the transaction has made it. */
-    const origins = new Map<Key, Key | undefined>()
-    for (const { from, to } of this.#steps) {
-      const origin = origins.has(from) ? origins.get(from) : from
-      if (to === undefined) {
-        // The row that began here may have been moved before; this is the end of the one that was here last.
-        if (origin !== undefined && (origin !== from || !places.has(from) || places.get(from) === from))
-          places.set(origin, undefined)
-        origins.set(from, undefined)
-      } else {
-        if (origin !== undefined) places.set(origin, to)
-        // An earlier transaction may have deleted the row that had this key.
-        if (!places.has(to)) places.set(to, undefined)
-        origins.delete(from)
-        origins.set(to, origin)
-      }
-    }
-    const replaced = this.#replaced?.keys
-    return (key) => (replaced?.has(key) === true ? undefined : places.has(key) ? places.get(key) : key)
   }
 }
 
 export class Moves {
-  #commits: { readonly at: Timestamp; readonly places: Places }[] = []
+  /** A key was given up: a new row may have it next. */
+  readonly vacated = new TableTimes()
+  /** A row got another key, which `follow` no longer knows. */
+  readonly forgotten = new TableTimes()
+  readonly #periods: Period[] = []
+  #size = 0
 
-  /** `watermark`: the oldest snapshot in use; what only older ones could ask for goes. */
-  add(at: Timestamp, own: OwnMoves, watermark: Timestamp): void {
-    this.#commits = this.#commits.filter((commit) => commit.at > watermark)
-    if (at > watermark) this.#commits.push({ at, places: own.whole() })
+  add(at: Timestamp, moved: Moved): void {
+    let period = this.#periods.at(-1)
+    if (moved.replaced !== undefined || moved.places.size >= PERIOD_MOVES) {
+      this.#periods.push((period = largeCommit(at, moved)))
+      this.#size += period.size
+      return
+    }
+    const small = period instanceof SmallCommits && period.size < PERIOD_MOVES ? period : new SmallCommits()
+    if (small !== period) this.#periods.push(small)
+    small.add(at, moved.places)
+    this.#size += moved.places.size
+  }
+
+  /** `watermark`: the oldest snapshot in use. */
+  trim(watermark: Timestamp): void {
+    this.vacated.trim(watermark)
+    this.forgotten.trim(watermark)
+    for (let oldest = this.#periods[0]; oldest !== undefined; oldest = this.#periods[0]) {
+      if (oldest.until > watermark) {
+        if (this.#size - oldest.size <= MOVES_MAX) return
+        for (const key of oldest.left()) this.forgotten.note(tableOf(key), oldest.until)
+      }
+      this.#size -= oldest.size
+      this.#periods.shift()
+    }
   }
 
   /** Where the row is now that had this key at the snapshot; undefined when another has its place. */
   follow(key: Key, snapshot: Timestamp): Key | undefined {
-    let place: Key | undefined = key
-    for (const { at, places } of this.#commits) if (place !== undefined && at > snapshot) place = places(place)
+    let place = key
+    let since = snapshot
+    for (const period of this.#periods)
+      while (period.until > since) {
+        const move = period.first(place, since)
+        if (move === undefined) break
+        if (move.to === undefined) return undefined
+        place = move.to
+        since = move.at
+      }
     return place
   }
 }

@@ -3,9 +3,10 @@
  * long ago, nothing is known.
  *
  *     number  …  65,536 … 131,071   131,072 …           a page of bits each, the oldest one goes
- *     recent     those that a snapshot in use may not see although they are over
+ *     recent     those that are over, but were running when a snapshot in use was taken
  */
 import type { Timestamp, TxnId } from '../keys/brand.ts'
+import type { Snapshots } from './snapshots.ts'
 
 const PAGE_BITS = 1 << 16
 /** Some 67 million transactions in 8 MiB. */
@@ -24,13 +25,12 @@ export class Outcomes {
     this.#first = first
   }
 
-  /** `oldest`: the oldest snapshot in use. */
-  committed(id: TxnId, at: Timestamp, oldest: Timestamp): void {
+  committed(id: TxnId, at: Timestamp, snapshots: Snapshots): void {
     const page = this.#pageOf(id)
     page[(id % PAGE_BITS) >> 3]! |= 1 << (id & 7)
     this.#recent.push({ id, at })
     if (this.#recent.length < this.#recentMax) return
-    this.#recent = this.#recent.filter((each) => each.at > oldest)
+    this.#recent = this.#recent.filter((each) => snapshots.anyDuring(each.id, each.at))
     this.#recentMax = Math.max(RECENT_MIN, this.#recent.length * 2)
   }
 
@@ -59,7 +59,7 @@ export class Outcomes {
     return page !== undefined && (page[(id % PAGE_BITS) >> 3]! & (1 << (id & 7))) !== 0
   }
 
-  /** Those that a snapshot taken at `at` does not see. */
+  /** Those that a snapshot in use does not see although they began before it, and perhaps some later ones. */
   *after(at: Timestamp): Iterable<TxnId> {
     for (const each of this.#recent) if (each.at > at) yield each.id
   }

@@ -2,11 +2,13 @@
  * Which snapshots are in use: a list in the order they were taken, which is the order of their timestamps. The first one
  * is the watermark: versions that only older readers could see may go. Taking and giving back allocate nothing.
  */
-import type { Timestamp } from '../keys/brand.ts'
+import type { Timestamp, TxnId } from '../keys/brand.ts'
 
 /** Something that reads at a snapshot; lies in the list while `isListed`. */
 export class SnapshotHolder {
   snapshot = 0 as Timestamp
+  /** Transactions with greater numbers began after it was taken. */
+  lastTxnId = 0
   isListed = false
   before: SnapshotHolder | undefined
   after: SnapshotHolder | undefined
@@ -52,12 +54,20 @@ export class Snapshots {
   share(holder: SnapshotHolder, other: SnapshotHolder): void {
     this.release(holder)
     holder.snapshot = other.snapshot
+    holder.lastTxnId = other.lastTxnId
     holder.isListed = true
     holder.before = other
     holder.after = other.after
     if (other.after === undefined) this.#last = holder
     else other.after.before = holder
     other.after = holder
+  }
+
+  /** Whether one in use was taken between that transaction's beginning and its commit. */
+  anyDuring(id: TxnId, committed: Timestamp): boolean {
+    for (let each = this.#first; each !== undefined && each.snapshot < committed; each = each.after)
+      if (id <= each.lastTxnId) return true
+    return false
   }
 
   /** The oldest snapshot in use. */

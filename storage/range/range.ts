@@ -239,6 +239,11 @@ export class Range {
     return this.#nextId
   }
 
+  /** False only where `isNewerThan` is. The engine is not asked. */
+  mayBeNewerThan(key: Key, at: Timestamp): boolean {
+    return this.#recent.mayBeNewer(key, at)
+  }
+
   /** False when no version of the key was committed after `at`. Cheap; ask about keys whose lock is held. */
   isNewerThan(key: Key, at: Timestamp): boolean {
     if (!this.#recent.mayBeNewer(key, at)) return false

@@ -23,15 +23,15 @@ const STATEMENTS = [
   'update p set id = 7 where id = 1',
 ]
 
-/** Each changes one row, and none fails. `inserts`: across transactions a key that is inserted again counts as a change of its row. */
-function changes(by: Chance, inserts: boolean): string[] {
+/** Each changes one row, and none fails. */
+function changes(by: Chance): string[] {
   const [used, free] = [
     [1, 2, 3, 4],
     [5, 6],
   ]
   const take = (keys: number[]): number => keys.splice(by.below(keys.length), 1)[0]!
   return Array.from({ length: 1 + by.below(5) }, (_, at) => {
-    const kind = by.pick(['move', 'move', 'move', 'delete', 'update', ...(inserts ? ['insert'] : [])])
+    const kind = by.pick(['move', 'move', 'move', 'delete', 'update', 'insert'])
     if (kind === 'update' || used.length < 2 || free.length === 0)
       return `update t set v = v + 1 where id = ${by.pick(used)}`
     const [from, to] = [kind === 'insert' ? undefined : take(used), kind === 'delete' ? undefined : take(free)]
@@ -68,7 +68,7 @@ export function reusingKeys(seed: number): Program {
   const statement = by.pick(STATEMENTS)
   // A row that one transaction changes twice would wait for its parent.
   const isOneTransaction = !/^\w+ (from )?p /.test(statement) && by.percent(60)
-  const others = changes(by, isOneTransaction)
+  const others = changes(by)
   const meanwhile = of(3, ...(isOneTransaction ? [others.join('; ')] : others))
   const steps = by.percent(25)
     ? [...of(2, 'begin isolation level repeatable read', 'select 1'), ...meanwhile, ...of(2, statement)]

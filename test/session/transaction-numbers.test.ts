@@ -41,6 +41,20 @@ test('a snapshot that is kept does not see what commits meanwhile', async () => 
   expect(await rows(reader, seen)).toEqual(['t|committed'])
 })
 
+test('a snapshot that is kept reads the same after thousands of transactions', async () => {
+  await runScript(writer, "begin;\ninsert into queue values ('d');\n")
+  await runScript(other, "insert into queue values ('e');\n")
+  await runScript(reader, 'begin isolation level repeatable read;\n')
+  const before = await rows(reader, 'select pg_current_snapshot()')
+  await runScript(writer, 'commit;\n')
+  await runScript(
+    other,
+    `${"insert into queue values ('f');\n".repeat(2500)}begin;\nselect txid_current();\nrollback;\n`,
+  )
+  expect(await rows(reader, 'select pg_current_snapshot()')).toEqual(before)
+  await runScript(reader, 'commit;\n')
+})
+
 test('the end of a transaction can be asked for', async () => {
   await runScript(writer, 'begin;\n')
   const [id] = await rows(writer, 'select txid_current()')

@@ -158,10 +158,7 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
     bound: boundOf(table, env),
     keyAttributes: new Set(
       indexes.flatMap(({ index }) =>
-        index!.unique &&
-        index!.immediate &&
-        index!.predicate === undefined &&
-        index!.keys.every((key) => key.column > 0)
+        index!.unique && index!.predicate === undefined && index!.keys.every((key) => key.column > 0)
           ? index!.keys.map((key) => key.column)
           : [],
       ),

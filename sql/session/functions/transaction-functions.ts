@@ -35,9 +35,9 @@ function assignedId(session: Backend): Value {
  */
 function currentSnapshot(session: Backend): Value {
   const txn = session.transaction.ensure()
-  const { kv } = session.server
-  const unseen = new Set<number>(kv.unseenBy(txn.snapshot))
-  let xmax = kv.lastTxnId + 1
+  const hidden = session.server.kv.unseenBy(txn)
+  const unseen = new Set<number>(hidden.running)
+  let xmax = hidden.from
   while (unseen.has(xmax - 1)) xmax--
   const running = [...unseen].filter((id) => id < xmax && id !== txn.id)
   const xmin = Math.min(running[0] ?? xmax, isNumbered(txn) ? txn.id : xmax)
