@@ -141,6 +141,13 @@ export class Runner implements Runs {
     this.#beforeCalls ??= this.#session.transaction.statementMark()
   }
 
+  /** For a statement that seems only to read: it comes to hold the state before the next write of a function. */
+  nextWrite: { before?: Level } = {}
+  beforeWrite(mark: Level): void {
+    this.nextWrite.before = mark
+    this.nextWrite = {}
+  }
+
   restartable<T>(work: () => MaybePromise<T>, writes = false): MaybePromise<T> {
     const { transaction, mustAnswer } = this.#session
     // The statement around it is the one to run again.
@@ -567,7 +574,7 @@ export class Runner implements Runs {
   #rows(portal: Portal, maxRows: number, sink: Sink): MaybePromise<string | undefined> {
     let left = maxRows === 0 ? Number.POSITIVE_INFINITY : maxRows
     const before = portal.sent
-    const { doneOutside } = this
+    const { doneOutside, nextWrite } = this
     const emit = (): void =>
       withInterludes(() => {
         while (portal.pendingAt < portal.pending.length && left > 0) {
@@ -581,11 +588,12 @@ export class Runner implements Runs {
       portal.steps?.return(undefined)
       throw error
     }
-    // It has changed nothing: without a row sent it simply begins anew.
+    // Without a row sent it begins anew.
     const again = (error: unknown): MaybePromise<string | undefined> => {
       if (!(error instanceof Suspend) || portal.sent > 0 || doneOutside !== this.doneOutside)
         return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
+        if (nextWrite.before !== undefined) this.#session.transaction.restart(nextWrite.before)
         this.#suspensions.rewind()
         portal.steps = this.#steps(portal)
         return go()

@@ -10,7 +10,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } from '../binder/binder.ts'
 import type { BodyBinder } from '../binder/rewrite/written-out.ts'
 import type { BodyReader } from '../binder/routine-body.ts'
-import type { Catalog, TypeRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow, TypeRow } from '../catalog/catalog.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
@@ -574,15 +574,9 @@ export function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'oth
   let found: 'other' | undefined
   if (typeof node.function === 'number') {
     const row = catalog.function(node.function as Oid)
-    if (row !== undefined && isRunBySession(row)) {
-      if (row.volatility === 'v') return 'volatile'
-      found = 'other'
-    }
-    const casts = row === undefined ? undefined : jsonCastsBehind(catalog, row)
-    if (casts !== undefined && casts.length > 0) {
-      if (casts.some(({ volatility }) => volatility === 'v')) return 'volatile'
-      found = 'other'
-    }
+    const routines = row === undefined ? [] : routinesOf(row, catalog)
+    if (routines.some(({ volatility }) => volatility === 'v')) return 'volatile'
+    if (routines.length > 0) found = 'other'
   }
   for (const each of Object.values(tree)) {
     const inside = callsRoutine(each, catalog)
@@ -592,6 +586,14 @@ export function callsRoutine(tree: unknown, catalog: Catalog): 'volatile' | 'oth
   return found
 }
 const FIRST_USER_OID = 16384
+
+/** The users' functions that a call of this one runs. */
+function routinesOf(row: FunctionRow, catalog: Catalog): readonly FunctionRow[] {
+  if (row.aggregate === undefined) return isRunBySession(row) ? [row] : jsonCastsBehind(catalog, row)
+  return [row.aggregate.step, row.aggregate.final]
+    .flatMap((each) => (each && catalog.function(each)) || [])
+    .filter(isRunBySession)
+}
 
 export function callsOne(tree: unknown, functions: { has(oid: number): boolean }): boolean {
   if (typeof tree !== 'object' || tree === null) return false

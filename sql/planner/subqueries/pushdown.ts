@@ -6,13 +6,22 @@
  *
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
+
 import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { asColumn, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
 import { raiseExpression, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, isVolatile, neverFails, relationsIn } from '../conditions.ts'
+import {
+  callsVolatile,
+  conjunction,
+  conjuncts,
+  isVolatile,
+  neverFails,
+  relationsIn,
+  relationsInQuery,
+} from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
 
@@ -97,6 +106,8 @@ export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefi
 export function withoutUnused(level: Level, query: Query, used: ReadonlySet<number>): Query {
   if (query.command !== 'select' || query.distinct.kind === 'all') return query
   if (used.has(0) || query.rowLocks.length > 0 || !level.shared.applies('drop-unused-columns')) return query
+  // A column that reads an outer row is how people make a volatile query run for each row.
+  if (readsOuterRow(query) && callsVolatile(level, query)) return query
   const keys = new Set([...query.groupBy, ...query.orderBy].map((key) => key.target))
   if (query.setOperation !== undefined) {
     const read = new Set([...used, ...Array.from(keys, (key) => key + 1)])
@@ -114,6 +125,12 @@ export function withoutUnused(level: Level, query: Query, used: ReadonlySet<numb
     return { ...target, expression: { kind: 'const', value: null, type: e.type, typmod: e.typmod } as const }
   })
   return { ...query, targets }
+}
+
+function readsOuterRow(query: Query): boolean {
+  const relations = new Set<number>()
+  relationsInQuery(query, relations)
+  return relations.size > 0
 }
 
 /** Those below UNION ALL alone: the other operations compare whole rows. */

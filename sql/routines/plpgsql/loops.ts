@@ -195,7 +195,6 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
     const all = frame.loops[parts] as readonly Value[]
     const i = frame.values[at] as number
     if (i >= all.length) return done.at
-    frame.values[at] = i + 1
     const { catalog } = frame.session
     const whole = catalog.baseType(type.type)
     const element = slice > 0 ? whole : (catalog.typeRow(whole)?.element ?? OID.text)
@@ -203,6 +202,7 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
     if (targets.length === 1) assignValue(frame, targets[0]!, value, element)
     else if (value instanceof RecordValue) assignRow(frame, targets, value.values, columnsOfValue(value))
     else assignRow(frame, targets, [value], { names: [''], types: [element], typmods: [-1] })
+    frame.values[at] = i + 1
     return next
   })
   const again = (): void => c.emit(() => (frame) => back(frame, start))

@@ -233,7 +233,8 @@ export function* queryRows<F extends Asking>(
   if (writes.length > 0 && session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, writes)
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
-  const { suspensions, doneOutside } = session.runner
+  const { suspensions, doneOutside, nextWrite } = session.runner
+  if (mark !== undefined) session.runner.beforeWrite(mark)
   const { position } = suspensions
   for (;;) {
     const x = session.runner.newExecution(txn, outerSlots, parameters)
@@ -265,7 +266,7 @@ export function* queryRows<F extends Asking>(
       if (doneOutside !== session.runner.doneOutside) throw unlessSuspend(thrown)
       // Something waits where nothing can: the statement runs again afterwards.
       yield* waitFor(session, thrown.promise)
-      if (mark !== undefined) session.transaction.restart(mark)
+      if (nextWrite.before !== undefined) session.transaction.restart(nextWrite.before)
       suspensions.rewind(position)
     } finally {
       steps.return(undefined)

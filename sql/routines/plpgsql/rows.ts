@@ -101,7 +101,11 @@ function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>
     frame.rowCount = row === undefined ? 0 : 1
     frame.values[slot] = row !== undefined
     if (row === undefined && to!.strict) throw notOneRow(frame, statement, frame.values, 0, to!.printsParameters)
+    // It has acted, and its query may read what it assigns: it cannot be begun again.
+    const { context } = frame.session
+    context.retry = undefined
     assignRow(frame, to!.targets, row, columnsOf(statement.prepared))
+    context.retry = frame
     return next
   })
 }

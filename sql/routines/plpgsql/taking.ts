@@ -57,8 +57,12 @@ export class OpenRows {
     if (!this.isChange) this.#release = session.tablesInUse.begin(planned)
     return this
   }
-  take(): Row | undefined {
-    return this.#next < this.#batch.length ? this.#batch[this.#next++] : undefined
+  /** It stays the next one until it is passed: its assignment may stop, and be begun again. */
+  peek(): Row | undefined {
+    return this.#next < this.#batch.length ? this.#batch[this.#next] : undefined
+  }
+  pass(): void {
+    this.#next++
   }
   /** Further rows; false when there are none. */
   *more(): Generator<Pause, boolean, undefined> {
@@ -174,18 +178,17 @@ export function compileTaking(
     return next
   })
   const start = c.next
-  const take = (frame: Frame, next: number): number | undefined => {
+  c.emit((next) => (frame) => {
     const rows = frame.loops[number] as OpenRows
-    const row = rows.take()
-    if (row === undefined) return undefined
-    frame.values[any] = true
+    const row = rows.peek()
+    if (row === undefined) return more(frame, rows)
     assignRow(frame, targets, row, rows.columns)
+    frame.values[any] = true
+    rows.pass()
     return next
-  }
-  c.emit((next) => (frame) => take(frame, next) ?? more(frame, next))
-  function* more(frame: Frame, next: number): Task {
-    const rows = frame.loops[number] as OpenRows
-    if (yield* rows.more()) return take(frame, next)!
+  })
+  function* more(frame: Frame, rows: OpenRows): Task {
+    if (yield* rows.more()) return start
     if (frame.values[any] !== true) assignRow(frame, targets, undefined, rows.columns)
     return done.at
   }
