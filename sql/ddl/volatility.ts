@@ -41,9 +41,14 @@ const BY_TEXT_OF: Readonly<Record<string, number>> = {
   'quote_nullable(anyelement)': 0,
 }
 
+function spelledArgument(ddl: Ddl, e: Call): Expression | undefined {
+  const row = ddl.editor.function(e.function)
+  return row?.body === undefined ? undefined : e.args[BY_TEXT_OF[row.source] ?? -1]
+}
+
 function callVolatility(ddl: Ddl, e: Call, within: readonly Oid[]): Volatility {
   const row = ddl.editor.function(e.function)
-  const arg = row?.body === undefined ? undefined : e.args[BY_TEXT_OF[row.source] ?? -1]
+  const arg = spelledArgument(ddl, e)
   if (arg !== undefined) return ioVolatility(ddl, arg.type, OID.text)
   if (row === undefined || row.volatility === 'i') return row?.volatility ?? 'v'
   const written = writtenOut(ddl, row, e, within)
@@ -81,4 +86,33 @@ const ioVolatility = (ddl: Ddl, from: Oid, to: Oid): 'i' | 's' => {
   // A time of day is read by the settings, but always written alike.
   const isTime = from === OID.time || from === OID.timetz
   return (!isTime && STABLE_TEXT.has(base(from))) || STABLE_TEXT.has(base(to)) ? 's' : 'i'
+}
+
+/** The types whose text it reads or writes. */
+export function spelledIn(ddl: Ddl, e: Expression): Oid[] {
+  const types: Oid[] = []
+  some(e, (node) => {
+    const arg = node.kind === 'coerce-io' ? node.arg : node.kind === 'call' ? spelledArgument(ddl, node) : undefined
+    if (arg !== undefined) types.push(arg.type, node.type)
+    return false
+  })
+  return types
+}
+
+/** Dates inside other values, and comparisons that are no plain calls. `isImmutable` lets them pass, as schemas here may have them. */
+export function readsSettings(ddl: Ddl, e: Expression): boolean {
+  const { editor } = ddl
+  const hasDates = (type: Oid | undefined): boolean => {
+    const row = type && editor.typeRow(editor.baseType(type))
+    if (!row) return false
+    const fields = row.kind === 'c' ? editor.relation(row.relation)!.columns.map((column) => column.type) : []
+    const parts = [row.element, row.range?.subtype, row.rangeType, ...fields]
+    return ioVolatility(ddl, row.oid, OID.text) === 's' || parts.some(hasDates)
+  }
+  const isStable = (oid: Oid): boolean => editor.function(oid)?.volatility === 's'
+  const compares = (node: Expression): boolean =>
+    node.kind === 'row-compare'
+      ? node.functions.some(isStable)
+      : node.kind !== 'call' && 'operator' in node && isStable(node.function)
+  return spelledIn(ddl, e).some(hasDates) || some(e, compares)
 }

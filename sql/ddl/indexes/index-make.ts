@@ -2,6 +2,7 @@
  * Making an index: its columns with their operator classes, collations and order; its place in the table's list; its
  * entries for the rows that are there. Constraints (PRIMARY KEY, UNIQUE) and CREATE INDEX meet here.
  */
+
 import type { IndexElem, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { holdsTerms, termClass } from '../../access/methods/methods.ts'
@@ -22,10 +23,10 @@ import { CONFLICT, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { binder, current, type Ddl, requireUpgraded, schemaNamed, update } from '../context.ts'
+import { binder, current, type Ddl, requireUpgraded, schemaNamed, update, warning } from '../context.ts'
 import { indexColumnNames } from '../names.ts'
 import { classOptions } from '../tables/options.ts'
-import { isImmutable } from '../volatility.ts'
+import { isImmutable, readsSettings } from '../volatility.ts'
 import { checkVectorKeys, isVectorMethod } from './index-vector.ts'
 
 /** What no order of rows comes from cannot be clustered by. Throws 0A000. */
@@ -122,7 +123,7 @@ export function keyOfElement(ddl: Ddl, table: RelationRow, element: IndexElem, m
         collation: e === written ? bare.collation : collated,
       }
     else {
-      if (!isImmutable(ddl, e)) throw sqlError('42P17', 'functions in index expression must be marked IMMUTABLE')
+      requireImmutable(ddl, e, 'expression')
       key = {
         name: name === '?column?' ? undefined : name,
         column: 0,
@@ -178,7 +179,7 @@ function opclassOf(ddl: Ddl, type: Oid, names: readonly Node[] | undefined, meth
 
 export function bindPredicate(ddl: Ddl, table: RelationRow, node: Node): Expression {
   const predicate = bindTableCondition(binder(ddl), table, node, 'index predicate', 'WHERE')
-  if (!isImmutable(ddl, predicate)) throw sqlError('42P17', 'functions in index predicate must be marked IMMUTABLE')
+  requireImmutable(ddl, predicate, 'predicate')
   return predicate
 }
 
@@ -325,3 +326,9 @@ const FOLDED: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.bpchar])
 
 /** Rows never lie under folded keys: what ICU has a say in stays where REINDEX can write it anew. */
 export const mayCluster = (keys: readonly IndexKey[]): boolean => keys.every((key) => key.folded !== true)
+
+function requireImmutable(ddl: Ddl, e: Expression, part: 'expression' | 'predicate'): void {
+  if (!isImmutable(ddl, e)) throw sqlError('42P17', `functions in index ${part} must be marked IMMUTABLE`)
+  if (readsSettings(ddl, e))
+    warning(ddl, '42P17', `index ${part} is right only while all sessions have the same TimeZone and DateStyle`)
+}

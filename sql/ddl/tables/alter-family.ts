@@ -171,6 +171,11 @@ export async function addConstraintToAll(
     )
   const row = await addConstraint(ddl, table.oid, node, adding)
   if (row.type === 'p' && !only && table.partitioning === undefined) await shareNotNull(ddl, table.oid, row.columns)
+  if (only && table.partitioning !== undefined && children.length > 0 && (row.type === 'p' || row.type === 'u')) {
+    // It holds once each partition's index is attached to it.
+    const index = current(ddl, row.index!)
+    update(ddl, { ...index, index: { ...index.index!, valid: false } })
+  }
   // One that was merged with an inherited one is below already.
   if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)
 }

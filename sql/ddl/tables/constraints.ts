@@ -306,7 +306,7 @@ async function addForeignKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: 
   const own = columnsNamed(table, namesOf(node.fk_attrs))
   const wanted = namesOf(node.pk_attrs)
   const { columns: theirs, index } =
-    wanted.length === 0 ? primaryKeyOf(target) : { columns: columnsNamed(target, wanted), index: undefined }
+    wanted.length === 0 ? primaryKeyOf(ddl, target) : { columns: columnsNamed(target, wanted), index: undefined }
   if (!theirs.every((column) => columnRight(ddl, target, column))) requireRight(ddl, 'relation', target.oid, 'x')
   await lockPartitions(ddl, target.oid, 'share-row-exclusive')
   if (own.length !== theirs.length)
@@ -398,8 +398,8 @@ function columnsNamed(table: RelationRow, names: readonly string[]): ColumnRow[]
   })
 }
 
-function primaryKeyOf(target: RelationRow): { readonly columns: ColumnRow[]; readonly index: Oid } {
-  const key = target.constraints.find((each) => each.type === 'p')
+function primaryKeyOf(ddl: Ddl, target: RelationRow): { readonly columns: ColumnRow[]; readonly index: Oid } {
+  const key = target.constraints.find((each) => each.type === 'p' && current(ddl, each.index!).index!.valid)
   if (key === undefined) throw sqlError('42704', `there is no primary key for referenced table "${target.name}"`)
   if (key.deferrable)
     throw sqlError('55000', `cannot use a deferrable primary key for referenced table "${target.name}"`)

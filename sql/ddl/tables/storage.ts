@@ -70,7 +70,9 @@ const entriesTooLarge = ({ name }: RelationRow): SqlError =>
 export async function refillIndex(ddl: Ddl, index: RelationRow): Promise<void> {
   if (index.index!.clustered) return
   removeStorage(ddl, index)
-  const next = update(ddl, { ...index, storageId: ddl.editor.nextStorageId(), index: { ...index.index!, valid: true } })
+  // That of a partitioned table is valid by its parts.
+  const valid = index.index!.valid || current(ddl, index.index!.table).partitioning === undefined
+  const next = update(ddl, { ...index, storageId: ddl.editor.nextStorageId(), index: { ...index.index!, valid } })
   await fillIndex(ddl, current(ddl, index.index!.table), next)
 }
 

@@ -9,6 +9,7 @@
  * Before this was so, a rename left the old text behind. Renaming the label back and forth mends such a catalog: the old name
  * is then valid again, and the second rename changes it everywhere.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { WaitPolicy } from '../../../storage/kv/kv.ts'
 import type { FunctionRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
@@ -20,6 +21,7 @@ import type { Ddl } from '../context.ts'
 import { committedCatalog } from '../drop/dependency-locks.ts'
 import { followedInTexts } from '../kept-texts.ts'
 import { HOLDERS, inBound, inTree, inValue, type Remaking, remakeAll, typesIn } from './kept-values.ts'
+import { refillStale, spelledBy } from './stale-indexes.ts'
 
 /** `label` is asked of every label that is found. */
 const ofLabels = (ddl: Ddl, label: (type: Oid, text: string) => string): Remaking => ({
@@ -44,6 +46,8 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
     remakeAll(renaming)
   }
   await followedInTexts(ddl, change, (of, value) => inValue(renaming, of, value))
+  const holdsIt = (of: Oid): boolean => typesIn(ddl.editor, of).some(({ oid }) => oid === type.oid)
+  await refillStale(ddl, (index) => spelledBy(ddl, index).some(holdsIt))
 }
 
 /** Shares the locks of the labels in what has changed since `mark`. `before`: the committed catalog that the statement began with. */

@@ -5,6 +5,7 @@
  *
  *     (zip, street, city)   DROP ATTRIBUTE zip      '(1,Main,Rome)' → '(Main,Rome)'      (a).city: third → second
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnInfo } from '../../catalog/descriptors/stored-query.ts'
@@ -13,12 +14,11 @@ import type { ColumnInfo, Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { recordOf } from '../../types/record/composite.ts'
 import type { RecordValue } from '../../types/value.ts'
-import { CLASS, current, type Ddl, lockRelation } from '../context.ts'
+import { CLASS, current, type Ddl } from '../context.ts'
 import { dependencyGraph } from '../drop/dependency-graph.ts'
 import { hasOwnLock, lockToDrop } from '../drop/dependency-locks.ts'
-import { requireNotInUse } from '../tables/in-use.ts'
-import { refillIndexes } from '../tables/storage.ts'
 import { type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
+import { refillStale, spelledBy } from './stale-indexes.ts'
 
 /** A row type's columns without the dropped ones. */
 interface Reshaping {
@@ -44,14 +44,10 @@ export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
       const shape = shapes.get(oid)
       return shape !== undefined && !isAlike(shape, 'number')
     })
-  const isStale = (index: Oid): boolean => current(ddl, index).index!.keys.some((key) => isRespelled(key.type))
-  for (const { oid } of [...editor.ownAll('relation')].filter(({ indexes }) => indexes.some(isStale))) {
-    await lockRelation(ddl, oid, 'access-exclusive')
-    const table = editor.relation(oid)
-    if (table === undefined) continue
-    requireNotInUse(ddl, table, 'ALTER TABLE')
-    await refillIndexes(ddl, oid, table.indexes.filter(isStale))
-  }
+  await refillStale(
+    ddl,
+    (index) => index.keys.some((key) => isRespelled(key.type)) || spelledBy(ddl, index).some(isRespelled),
+  )
 }
 
 const live = ({ columns }: RelationRow): ColumnRow[] => columns.filter((column) => !column.dropped)

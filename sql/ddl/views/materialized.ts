@@ -168,7 +168,12 @@ function checkConcurrent(ddl: Ddl, row: RelationRow, keeps: boolean): void {
   if (!keeps) throw sqlError('42601', 'CONCURRENTLY and WITH NO DATA options cannot be used together')
   const fits = row.indexes.some((each) => {
     const index = ddl.editor.relation(each)?.index
-    return index?.unique === true && index.predicate === undefined && index.keys.every((key) => key.column > 0)
+    return (
+      index?.unique === true &&
+      index.valid &&
+      index.predicate === undefined &&
+      index.keys.every((key) => key.column > 0)
+    )
   })
   if (fits) return
   throw sqlError('55000', `cannot refresh materialized view "${fullName(ddl, row)}" concurrently`, {

@@ -1,0 +1,23 @@
+-- A key of a partitioned table ONLY holds once all partitions have theirs.
+create table whole (k int not null) partition by list (k);
+create table part partition of whole default;
+insert into whole values (1), (1);
+alter table only whole add primary key (k);
+create table t (id int primary key);
+insert into t values (1);
+select id from t left join whole on k = id;
+insert into whole values (1) on conflict (k) do nothing;
+create table child (k int references whole (k));
+create table child (k int references whole);
+reindex table whole;
+select indisvalid from pg_index where indrelid = 'whole'::regclass;
+truncate whole;
+select indisvalid from pg_index where indrelid = 'whole'::regclass;
+alter table part add primary key (k);
+alter index whole_pkey attach partition part_pkey;
+create table child (k int references whole);
+create index only_here on only whole (k);
+reindex table whole;
+reindex index only_here;
+truncate whole cascade;
+select indisvalid from pg_index where indexrelid = 'only_here'::regclass;

@@ -1,0 +1,44 @@
+/** Indexes that PostgreSQL refuses with 42P17, and that are taken here. */
+import { expect, test } from 'vitest'
+import { openMemory, runScript } from './run.ts'
+
+async function answer(script: string): Promise<string> {
+  const server = await openMemory()
+  const session = await server.connect()
+  const text = await runScript(session, script)
+  await session.close()
+  await server.close()
+  return text
+}
+
+test('an index on the text of a value follows its type', async () => {
+  const text = await answer(`create type state as enum ('new', 'done');
+    create type pair as (s state);
+    create table t (id int primary key, s state, p pair);
+    insert into t values (1, 'new', '(new)');
+    create index on t ((s::text));
+    create index on t ((p::text));
+    create index on t ((id + 1)) where 'is ' || s = 'is open';
+    set enable_seqscan = off;
+    alter type state rename value 'new' to 'open';
+    alter type pair add attribute n int;
+    select (select id from t where s::text = 'open'), (select id from t where s::text = 'new'),
+      (select id from t where p::text = '(open,)'), (select id from t where id + 1 = 2 and 'is ' || s = 'is open');\n`)
+  expect(text).not.toMatch(/ERROR|WARNING/)
+  expect(text).toContain('\n1||1|1\n')
+})
+
+test.each([
+  [`(s) where t = any ('{2020-01-01}'::date[])`, true],
+  [`(s) where (t, s) > (d, 'a')`, true],
+  ['(nullif(t, d))', true],
+  ['((s::daterange))', true],
+  ['((own::text))', true],
+  [`(nullif(s, '')) where (t, s) > (t, 'a') and d = any ('{2020-01-01}')`, false],
+])('one that depends on settings is warned of: %s', async (index, warns) => {
+  const text = await answer(`create domain day date;
+    create table times (t timestamptz, d date, s text, own day);
+    create index on times ${index};\n`)
+  expect(text).toContain('CREATE INDEX')
+  expect(text.includes('WARNING:  42P17')).toBe(warns)
+})
