@@ -99,6 +99,8 @@ export interface FunctionSource {
   readonly columns: number
   /** The call returns a composite (its fields spread over the columns). */
   readonly composite: boolean
+  /** Those of its column definition list, where aliases hide them. */
+  readonly names?: readonly string[]
 }
 
 export type JoinType = 'inner' | 'left' | 'right' | 'full'

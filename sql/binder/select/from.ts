@@ -439,7 +439,9 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
         ? alias
         : name,
     )
-    calls.push({ call, columns: source.columns.length, composite: source.composite })
+    const isRenamed = coldefs.length > 0 && namesOf(node.alias?.colnames).length > 0
+    const names = isRenamed && { names: source.columns.map((column) => column.name) }
+    calls.push({ call, columns: source.columns.length, composite: source.composite, ...names })
     columns.push(...source.columns)
   }
   const ordinality = node.ordinality === true

@@ -3,6 +3,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
+import { columnsOfCall } from '../../plan/function-columns.ts'
 import type { Cte, FromItem, Query, Relation, RowLock, Sample, SetOperation } from '../../plan/query.ts'
 import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
@@ -479,7 +480,7 @@ const UNNEST = 2331
 function printFunctionSource(p: Printer, relation: FunctionRelation, name: string): void {
   const { calls, columns, ordinality } = relation
   const defines = calls.map(({ call }) => needsDefinition(p, call))
-  const isAlone = calls.length === 1 && !(defines[0] && ordinality)
+  const isAlone = calls.length === 1 && !(defines[0] && (ordinality || calls[0]!.names !== undefined))
   const names = columns.map((column) => quoteIdentifier(column.name)).join(', ')
   const first = calls[0]!.call
   if (first.kind === 'call' && xmlFormOf(first.function) === 'table') {
@@ -502,12 +503,10 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
     printList(p, calls, ({ call }) => printExpression(p, (call as Call).args[0]!, true))
     p.text += ')'
   } else {
-    let first = 0
     p.text += 'ROWS FROM('
     printList(p, calls, (source, i) => {
       printSourceCall(p, source.call)
-      if (defines[i]) p.text += ` AS (${columnDefinitions(p, columns.slice(first, first + source.columns))})`
-      first += source.columns
+      if (defines[i]) p.text += ` AS (${columnDefinitions(p, columnsOfCall(relation, i))})`
     })
     p.text += ')'
   }

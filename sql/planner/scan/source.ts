@@ -2,8 +2,10 @@
  * What stands in FROM, each by itself: the paths to the rows of a table, a subquery, a function or a WITH entry, with
  * the conditions that read it alone. How they are joined is join.ts.
  */
+
 import { collationOfColumn } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { columnsOfCall } from '../../plan/function-columns.ts'
 import type { Query, Relation, Sample } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
@@ -106,14 +108,11 @@ export function scanPaths(
         .paths(requestFor(columns))
         .map((path) => (wholeRow ? addWholeRow(level, path, relation, at, allColumns(relation)) : path))
     case 'function': {
-      const calls = relation.calls.map((source, i) => {
-        const first = relation.calls.slice(0, i).reduce((sum, each) => sum + each.columns, 0)
-        return {
-          call: level.lower(source.call, layoutOf([]), slotOf),
-          columns: relation.columns.slice(first, first + source.columns),
-          composite: source.composite,
-        }
-      })
+      const calls = relation.calls.map((source, i) => ({
+        call: level.lower(source.call, layoutOf([]), slotOf),
+        columns: columnsOfCall(relation, i),
+        composite: source.composite,
+      }))
       const rows = functionRows(
         level,
         relation.calls.map((source) => source.call),
