@@ -176,7 +176,7 @@ export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: read
   const converted = new Map<Oid, readonly number[]>()
   const oids = [...family]
   // First, so that USING draws from the sequence that stays.
-  for (const oid of oids) for (const command of commands) retypeIdentity(ddl, current(ddl, oid), command)
+  for (const oid of oids) for (const command of commands) await retypeIdentity(ddl, current(ddl, oid), command)
   const since = ddl.editor.mark()
   for (const oid of oids) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands, since))
   const isConverted = (table: Oid, columns: readonly number[]): boolean =>
@@ -355,7 +355,7 @@ async function validateColumns(ddl: Ddl, now: RelationRow, columns: readonly num
 }
 
 /** An identity column's sequence counts in its column's type. */
-function retypeIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): void {
+async function retypeIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {
   const column = requireColumn(table, command.name!)
   if (column.identity === undefined) return
   const { type } = retyping(ddl, table, command).target
@@ -363,8 +363,9 @@ function retypeIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): v
   for (const row of [...ddl.editor.ownAll('relation')]) {
     const owner = row.sequence?.ownedBy
     if (owner?.identity !== true || owner.table !== table.oid || owner.column !== column.number) continue
-    const options = sequenceOptions(ddl, [], { before: row.sequence!, type, identity: true })
-    changeSequence(ddl, row, options)
+    await lockRelation(ddl, row.oid, 'share-row-exclusive')
+    const locked = current(ddl, row.oid)
+    changeSequence(ddl, locked, sequenceOptions(ddl, [], { before: locked.sequence!, type, identity: true }))
   }
 }
 

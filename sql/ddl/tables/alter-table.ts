@@ -682,7 +682,7 @@ const identitySequence = (ddl: Ddl, table: RelationRow, column: ColumnRow): Rela
       row.sequence.ownedBy.column === column.number,
   )
 
-function setIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): void {
+async function setIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {
   const column = requireColumn(table, command.name!)
   if (column.identity === undefined)
     throw sqlError('55000', `column "${column.name}" of relation "${table.name}" is not an identity column`)
@@ -695,8 +695,10 @@ function setIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): void
     update(ddl, withColumn(table, { ...column, identity: always ? 'always' : 'by-default' }))
   }
   const sequence = identitySequence(ddl, table, column)
-  if (rest.length > 0 && sequence !== undefined)
-    changeSequence(ddl, sequence, sequenceOptions(ddl, rest, { before: sequence.sequence!, identity: true }))
+  if (rest.length === 0 || sequence === undefined) return
+  await lockRelation(ddl, sequence.oid, 'share-row-exclusive')
+  const locked = current(ddl, sequence.oid)
+  changeSequence(ddl, locked, sequenceOptions(ddl, rest, { before: locked.sequence!, identity: true }))
 }
 
 async function dropIdentity(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Promise<void> {

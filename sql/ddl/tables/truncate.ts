@@ -60,7 +60,9 @@ export function registerTruncate(): void {
         const owner = row.sequence?.ownedBy
         if (owner === undefined || !tables.has(owner.table)) continue
         if (!ownedBy(ddl.editor, ddl.session.userOid, row.owner)) requireOwner(ddl, row.owner, 'sequence', row.name)
-        restart(ddl, row, row.sequence!, BigInt(row.sequence!.start), false)
+        await lockRelation(ddl, row.oid, 'access-exclusive')
+        const locked = ddl.editor.relation(row.oid)
+        if (locked !== undefined) restart(ddl, locked, locked.sequence!, BigInt(locked.sequence!.start), false)
       }
     }
     for (const table of tables.keys()) replaceStorage(ddl, current(ddl, table))
