@@ -114,7 +114,7 @@ describe('a calibration', () => {
 
   test.each(['bit', 'f16'])(
     'of smaller elements compares with the vectors themselves: %s',
-    { timeout: 30_000 },
+    { timeout: 60_000 },
     async (quantization) => {
       const chance = random(31)
       const gauss = () => Math.sqrt(-2 * Math.log(chance())) * Math.cos(2 * Math.PI * chance())
@@ -125,23 +125,28 @@ describe('a calibration', () => {
         const rows = Array.from({ length: 3000 }, (_, i) => `(${i}, '${text()}')`)
         await db.run(`insert into q values ${rows.join(',')}`)
         await db.run(`create index on q using hnsw (v vector_cosine_ops) with (quantization = ${quantization})`)
+        const recall = async (queries: number) => {
+          let found = 0
+          for (let i = 0; i < queries; i++) {
+            const near = `select id from q order by v <=> '${text()}' limit 10`
+            await db.run('set enable_seqscan = off')
+            const ids = (await db.rows(near)).flat()
+            await db.run('set enable_seqscan = on; set enable_indexscan = off')
+            const truth = new Set((await db.rows(near)).flat())
+            await db.run('set enable_indexscan = on')
+            found += ids.filter((id) => truth.has(id)).length / (queries * 10)
+          }
+          return found
+        }
+        // It has yet to measure itself.
+        expect(await recall(5)).toBeGreaterThan(0.85)
         const [index] = db.indexes()
         while (index!.status.calibration.length === 0) await new Promise((resolve) => setTimeout(resolve, 20))
         const least = index!.status.calibration.find(({ effort, depth }) => effort === 10 && depth === 10)!
         // Signs alone tell little.
         if (quantization === 'bit') expect(least.recall).toBeLessThan(0.5)
         else expect(least.recall).toBeGreaterThan(0.5)
-        let found = 0
-        for (let i = 0; i < 40; i++) {
-          const near = `select id from q order by v <=> '${text()}' limit 10`
-          await db.run('set enable_seqscan = off')
-          const ids = (await db.rows(near)).flat()
-          await db.run('set enable_seqscan = on; set enable_indexscan = off')
-          const truth = new Set((await db.rows(near)).flat())
-          await db.run('set enable_indexscan = on')
-          found += ids.filter((id) => truth.has(id)).length / 400
-        }
-        expect(found).toBeGreaterThan(0.93)
+        expect(await recall(40)).toBeGreaterThan(0.93)
       } finally {
         await db.close()
       }

@@ -27,6 +27,8 @@ const AT_A_TIME = { least: 10, room: 2.5 }
 const FILTERED = 0.8
 /** Entries that are measured one after the other while a walk looks at what it keeps a candidate for: measured, 2,000 to 100,000. */
 const WALKED = 20
+/** Candidates of a quantized graph until it has measured itself: its codes may say next to nothing of the distances. */
+const UNMEASURED = 10_000
 
 /** `rows` are wanted out of a share of all entries: by a graph that gives those alone (`allowed`), or by asking each candidate. */
 export function chooseEffort(
@@ -37,7 +39,7 @@ export function chooseEffort(
   allowed: boolean,
 ): Effort {
   const { spec } = index
-  const { entries } = index.status
+  const { entries, calibration } = index.status
   const { minRecall } = settings
   const wanted = Number.isFinite(rows) ? rows : UNLIMITED
   const depth = Math.ceil(allowed ? wanted : wanted / Math.max(share, 0.001))
@@ -57,7 +59,10 @@ export function chooseEffort(
     return chosen(effort, 'ivfflat.probes', true, 1)
   }
   const recall = share < 1 ? 1 - (1 - minRecall) * FILTERED : minRecall
-  return chosen(index.effortFor(recall, depth, allowed ? share : 1), `recall ${minRecall}`, false, WALKED)
+  const effort = index.effortFor(recall, depth, allowed ? share : 1)
+  const least = spec.quantization !== 'none' && calibration.length === 0 ? Math.min(entries, UNMEASURED) : 0
+  if (least > effort) return chosen(least, 'recall not measured yet', false, WALKED)
+  return chosen(effort, `recall ${minRecall}`, false, WALKED)
 }
 
 /** Microseconds, measured: to look at a vector of so many dimensions, to fetch a row, to find one by the key that another index gives. */

@@ -76,7 +76,9 @@ export class Calibration {
   #table: readonly CalibrationRow[] = []
   /** By descending share. */
   #curves = curvesOf(ASSUMED)
-  #running = false
+  #running: Promise<void> | undefined
+  /** How often it was asked to run. */
+  #asked = 0
 
   get table(): readonly CalibrationRow[] {
     return this.#table
@@ -89,8 +91,13 @@ export class Calibration {
 
   /** Measures the linked part of a graph; gives way between queries. `judging`: what is truly near, where the graph does not know. */
   async run(graph: IndexGraph, linked: number, isOver: () => boolean, judging?: () => Judge): Promise<void> {
-    if (this.#running || linked < SLOTS_MIN) return
-    this.#running = true
+    if (linked < SLOTS_MIN) return
+    // The graph may have grown or been replaced during a run: the last of those who asked meanwhile comes next.
+    const number = ++this.#asked
+    if (this.#running !== undefined) await this.#running
+    if (number !== this.#asked) return
+    let ended = (): void => {}
+    this.#running = new Promise((resolve) => (ended = resolve))
     let judge: Judge | undefined
     try {
       // A commit that is being followed is to be seen.
@@ -109,7 +116,8 @@ export class Calibration {
       this.restore(table)
     } finally {
       judge?.close()
-      this.#running = false
+      this.#running = undefined
+      ended()
     }
   }
 
