@@ -13,11 +13,14 @@ async function load(path: string): Promise<{ loaded: Loaded; db: Database }> {
   const db = await Database.open(Config.default().path(':memory:'))
   onTestFinished(() => db.close())
   const client = await db.pool.connect()
-  await client.query('BEGIN')
-  const loaded = await loadDump(client, path, QUIET)
-  await client.query('COMMIT')
-  client.release()
-  return { loaded, db }
+  try {
+    await client.query('BEGIN')
+    const loaded = await loadDump(client, path, QUIET)
+    await client.query('COMMIT')
+    return { loaded, db }
+  } finally {
+    client.release()
+  }
 }
 
 test('a dump of MariaDB', async () => {
@@ -25,11 +28,12 @@ test('a dump of MariaDB', async () => {
   const { loaded, db } = await load(DUMP)
   expect(loaded).toMatchObject({ tables: 2, rows: 5 })
   expect(loaded.left.map(({ line, reason }) => `${line}: ${reason.slice(0, 50)}`)).toEqual([
+    '26: the collations of all tables: case, accents and tr',
     '26: customers: ON UPDATE CURRENT_TIMESTAMP of created:',
     '26: customers: fulltext key ft',
+    '58: customers: dates of born with a zero month or day ',
     '105: not taken: CREATE DEFINER=`root`@`localhost` trigg',
     '155: not taken: CREATE DEFINER=`root`@`localhost` PROCE',
-    '175: a view: operator does not exist: boolean <> integer'.slice(0, 55),
   ])
   const [first, second] = await db.query('SELECT customers::text AS row FROM customers ORDER BY id')
   expect(first).toEqual({
@@ -81,7 +85,10 @@ COMMIT;
   expect(loaded).toEqual({
     tables: 1,
     rows: 2,
-    left: [{ line: 12, reason: 'rows of posts: value too long for type character varying(20)', isData: true }],
+    left: [
+      { line: 3, reason: expect.stringContaining('the collations') },
+      { line: 12, reason: 'rows of posts: value too long for type character varying(20)', isData: true },
+    ],
   })
   await db.execute('INSERT INTO posts (hits) VALUES (2)')
   expect(await db.query('SELECT * FROM posts ORDER BY id')).toEqual([
@@ -104,9 +111,8 @@ CREATE VIEW ${'`v`'} AS SELECT '\'; DROP TABLE kept; -- ' AS ${'`a`'};
 `,
   )
   const { loaded, db } = await load(path)
-  expect(loaded.left).toEqual([
-    { line: 3, reason: 'a view: cannot insert multiple commands into a prepared statement' },
-  ])
+  expect(loaded.left).toEqual([])
+  expect(await db.query('SELECT * FROM v')).toEqual([{ a: "'; DROP TABLE kept; -- " }])
   expect(await db.query('SELECT * FROM kept')).toEqual([{ a: 1 }])
 })
 
@@ -157,4 +163,158 @@ test('counters go on at AUTO_INCREMENT=n, or behind the rows where those are fur
   expect(loaded.left).toEqual([])
   for (const [table, id] of Object.entries({ a: '50', b: '9007199254740995', c: '8', d: '30', e: '40', f: '1' }))
     expect(await db.query(`INSERT INTO ${table} (y) VALUES (0) RETURNING id::text`)).toEqual([{ id }])
+})
+
+/** `left` is without the line on collations, which every dump with text gets. */
+async function loadText(dump: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-mysql-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  writeFileSync(join(folder, 'dump.sql'), dump)
+  const { loaded, db } = await load(join(folder, 'dump.sql'))
+  const left = loaded.left.map(({ reason }) => reason).filter((reason) => !reason.startsWith('the collations'))
+  const answer = async (relation: string) =>
+    (await db.query(`SELECT x::text FROM ${relation} x`)).map(({ x }) => x ?? 'NULL').join('|')
+  return { loaded, db, left, answer }
+}
+
+const SAMPLE = `CREATE TABLE t (id int PRIMARY KEY, z int CHECK (z < 9000), p decimal(10,2), s varchar(20), d date, f float, b tinyint(1), e enum('y','x'));
+INSERT INTO t VALUES (1,5,19.99,'éß','2020-01-31',1.5,1,'x'),(2,-1999,0.05,'ab ','2021-03-01',2.5,0,'y'),(3,0,NULL,NULL,NULL,NULL,NULL,NULL);`
+const overSample = (expression: string): string => `select ${expression} as x from t order by id`
+const viewsOf = (queries: readonly string[]): string =>
+  queries.map((query, i) => `CREATE VIEW v${i} AS ${query};`).join('\n')
+
+test('views answer as MariaDB 10.11 did', async () => {
+  const answers: [string, string][] = [
+    [overSample('z / 2'), '2.5000|-999.5000|0.0000'],
+    [overSample('z / 3'), '1.6667|-666.3333|0.0000'],
+    [overSample('p / z'), '3.998000|-0.000025|NULL'],
+    [overSample('z / 100 * p'), '0.999500|-0.999500|NULL'],
+    [overSample('round(z / 7, 2)'), '0.71|-285.57|0.00'],
+    [overSample('f / z'), '0.3|-0.0012506253126563281|NULL'],
+    [overSample('z div 2'), '2|-999|0'],
+    [overSample('7 % z'), '2|7|NULL'],
+    [overSample('z * 2000000000'), '10000000000|-3998000000000|0'],
+    [overSample('-z - -1'), '-4|2000|1'],
+    [overSample('log(z)'), '1.6094379124341003|NULL|NULL'],
+    [overSample('sqrt(z)'), '2.23606797749979|NULL|0'],
+    [overSample('length(s)'), '4|3|NULL'],
+    [overSample('char_length(s)'), '2|3|NULL'],
+    [overSample('upper(s)'), 'Éß|AB |NULL'],
+    [overSample('concat(s, p, d, e)'), 'éß19.992020-01-31x|ab 0.052021-03-01y|NULL'],
+    [overSample("concat_ws('-', s, z)"), 'éß-5|ab --1999|0'],
+    [overSample('greatest(z, p)'), '19.99|0.05|NULL'],
+    [overSample("ifnull(s, 'it\\'s')"), "éß|ab |it's"],
+    [overSample('nullif(z, 0)'), '5|-1999|NULL'],
+    [overSample("if(b, 'a', 'b')"), 'a|b|b'],
+    [overSample('case z when 5 then 1 when 0 then 2 end'), '1|NULL|2'],
+    [overSample('(z > 0 or z < 0 and b) + 1'), '2|1|1'],
+    [overSample('(z not between 0 and 4) + (z not in (5, 6))'), '1|2|1'],
+    [overSample('left(s, 1)'), 'é|a|NULL'],
+    [overSample('substring(s, 2, 1)'), 'ß|b|NULL'],
+    [overSample("lpad(id, 3, '0')"), '001|002|003'],
+    [overSample('year(d)'), '2020|2021|NULL'],
+    [overSample('d + interval 1 month'), '2020-02-29|2021-04-01|NULL'],
+    [overSample("(d < '2020-01-31 10:00:00') + 0"), '1|0|NULL'],
+    [overSample('cast(p as decimal(5,1))'), '20.0|0.1|NULL'],
+    [overSample('cast(p as signed)'), '20|0|NULL'],
+    [overSample('floor(p)'), '19|0|NULL'],
+    [overSample('round(f)'), '2|2|NULL'],
+    [overSample('row_number() over (order by p desc)'), '1|2|3'],
+    [overSample('sum(z) over (order by id rows between 1 preceding and current row)'), '5|-1994|-1999'],
+    [overSample('(select max(u.z) from t u where u.id < t.id) + 1'), 'NULL|6|6'],
+    ['select id as x from t order by s limit 1', '3'],
+    ['select id as x from t order by p desc limit 1, 2', '2|3'],
+    ['select avg(z) as x from t', '-664.6667'],
+    ['select min(e) as x from t', 'x'],
+    ['select count(distinct b) + sum(b) as x from t', '3'],
+    ["select t.id as x from t left join t u on u.id = t.id + 1 where t.b and t.e = 'x'", '1'],
+    ['select q.n / 2 as x from (select count(*) as n from t) q', '1.5000'],
+    ['with c as (select z as n from t) select sum(n) as x from c', '-1994'],
+    ['select 1 as x union all select 2', '1|2'],
+    ['select z / 3 as x from t group by z / 3 having count(*) > 0 order by x', '-666.3333|0.0000|1.6667'],
+    ['select id as x from t where id in (select z - 4 from t) and not exists (select 1 from t where z = 7)', '1'],
+  ]
+  const { left, answer } = await loadText(SAMPLE + viewsOf(answers.map(([query]) => query)))
+  expect(left).toEqual([expect.stringContaining('v40 compares text')])
+  for (const [i, [query, expected]] of answers.entries()) expect(await answer(`v${i}`), query).toBe(expected)
+})
+
+test('a view that is not known to mean the same is listed', async () => {
+  const unknown = [
+    'z ^ 2',
+    'd - d',
+    'z / 3 * 3',
+    'left(s, -1)',
+    's || s',
+    'e + 0',
+    'version()',
+    'z << 1',
+    'z xor 1',
+    '0x41',
+    '"s"',
+  ]
+  const { left } = await loadText(SAMPLE + viewsOf(unknown.map(overSample)))
+  expect(left).toEqual(unknown.map((_, i) => expect.stringContaining(`the view v${i} is left out`)))
+})
+
+test('generated columns, literals and defaults are stored as MariaDB 10.11 did', async () => {
+  const { left, answer } =
+    await loadText(String.raw`CREATE TABLE g (z int, b tinyint(1), h decimal(10,2) AS (z / 100) STORED, i int AS (z / 3),
+      j tinyint(1) AS (z > 9), k int AS (b + 1), l varchar(20) AS (concat(z,',)')), UNIQUE KEY (z));
+    INSERT INTO g (z,b) VALUES (5,1),(1999,0),(NULL,NULL);
+    CREATE TABLE l (a bit(8), b int, c enum('2','1',''), d set('x','y'), e time, f year, g float(30), h char(3) CHARACTER SET binary, i date,
+      j bigint DEFAULT -9007199254740993, k bit(3) DEFAULT 5, m varchar(9) DEFAULT 'a\\n\tb', n decimal(5,2) DEFAULT (5 / 2));
+    INSERT INTO l (a,b,c,d,e,f,g,h,i) VALUES (5,0x31,1,3,1230,20,1.23456789012,'a','01-02-03'),('5',b'11','','y','-838:59:59',0,1,'abc','2020-01-01');`)
+  expect(left).toEqual([])
+  expect(await answer('g')).toBe('(5,1,0.05,2,0,2,"5,)")|(1999,0,19.99,666,1,1,"1999,)")|(,,,,,,)')
+  const defaults = '-9007199254740993,101,"a\\\\n\tb",2.50'
+  expect((await answer('l')).split('|')).toEqual([
+    String.raw`(00000101,49,2,"x,y",00:12:30,2020,1.23456789012,"\\x610000",2001-02-03,${defaults})`,
+    String.raw`(00110101,3,"",y,-838:59:59,0,1,"\\x616263",2020-01-01,${defaults})`,
+  ])
+})
+
+test("what a table loses is listed, and it keeps the dump's values", async () => {
+  const { loaded, left, answer } = await loadText(`
+    CREATE TABLE g (z int, a int AS (z ^ 2), b int AS (z + 1), c int AS (b + 1), d date, s text DEFAULT (uuid()) CHECK (s <> 'a'));
+    INSERT INTO g VALUES (5,7,6,7,'2020-05-00','b');
+    ALTER TABLE g ADD CONSTRAINT f FOREIGN KEY (z) REFERENCES other.g (z);
+    UPDATE g SET z = 1;`)
+  expect(await answer('g')).toBe('(5,7,6,7,,b)')
+  expect(left).toEqual(
+    [
+      'c is an ordinary',
+      'the check',
+      'the default of s',
+      'a is an ordinary',
+      'dates of d',
+      'the database other',
+      'UPDATE',
+    ].map((part) => expect.stringContaining(part)),
+  )
+  expect(loaded.left.at(-1)?.isData).toBe(true)
+})
+
+test('checks and keys hold wherever they are written', async () => {
+  const { db, left } = await loadText(`
+    CREATE TABLE c (a int PRIMARY KEY CHECK (a / 2 > 1), CONSTRAINT idle CHECK (a = 0) /*!80016 NOT ENFORCED */);
+    ALTER TABLE c ADD CONSTRAINT small CHECK (a < 9);
+    INSERT INTO c VALUES (3);`)
+  expect(left).toEqual([])
+  for (const [value, code] of [
+    [2, '23514'],
+    [9, '23514'],
+    [3, '23505'],
+  ])
+    await expect(db.execute(`INSERT INTO c VALUES (${value})`)).rejects.toMatchObject({ code })
+})
+
+test('tables of one name are never poured together', async () => {
+  const table = (name: string) =>
+    `DROP TABLE IF EXISTS ${name}; CREATE TABLE ${name} (id int); INSERT INTO ${name} VALUES (1);`
+  await expect(loadText(`USE one; ${table('u')} USE two; ${table('u')}`)).rejects.toThrow('one and two both have u')
+  await expect(loadText(table('u') + table('u'))).rejects.toThrow('made again after its rows')
+  const { loaded } = await loadText(`USE one; ${table('u')} CREATE TABLE v (id int); USE two; ${table('w')}
+    USE one; DROP TABLE v; CREATE VIEW v AS SELECT id FROM u;`)
+  expect(loaded).toEqual({ tables: 2, rows: 2, left: [] })
 })

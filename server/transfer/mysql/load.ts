@@ -8,8 +8,11 @@ import { copyIn } from '../copy-streams.ts'
 import { literal, quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
-import { type DumpStatement, statementsOf } from './statements.ts'
-import { addedBy, type Later, type MysqlColumn, type MysqlTable, sqlOf, tableOf } from './tables.ts'
+import { COMPARES_TEXT, expressionOf, queryOf } from './expressions.ts'
+import { truth, typedAs } from './meanings.ts'
+import { DumpNames } from './names.ts'
+import { type DumpStatement, IN_QUOTES, statementsOf, uncommented } from './statements.ts'
+import { addedBy, type MysqlColumn, type MysqlTable, NOT_GENERATED, ordinary, tableOf, typesOf } from './tables.ts'
 import { DumpTimeZone } from './time-zone.ts'
 import { rowsOf } from './values.ts'
 
@@ -32,7 +35,9 @@ const INSERT = /^(?:INSERT|REPLACE)\s+(?:IGNORE\s+)?INTO\s+(`(?:[^`]|``)+`|[\w$]
 const COUNTER = /^ALTER TABLE\s+(`[^`]+`|\w+)\s+MODIFY\s+(`[^`]+`|\w+)[\s\S]*AUTO_INCREMENT/i
 const OF_TABLE = /^(?:CREATE|ALTER) TABLE\s+(?:IF NOT EXISTS\s+)?(`[^`]+`|\w+)/i
 const ONLY_NEXT_NUMBER = /^ALTER TABLE\s+(?:`[^`]+`|\w+)\s+AUTO_INCREMENT\s*=?\s*\d+\s*;?$/i
-const IN_QUOTES = /'(?:[^'\\]|\\[\s\S])*'|"(?:[^"\\]|\\[\s\S])*"|`[^`]*`/g
+const CHANGES_ROWS = /^(?:INSERT|REPLACE|UPDATE|DELETE|TRUNCATE|LOAD)\b/i
+/** Settings under which MySQL reads strings in another way. */
+const OTHER_STRINGS = /^SET\s+(?:NAMES\s+['"]?(?!utf8|binary)\w+|.*\bNO_BACKSLASH_ESCAPES)/i
 const bare = (name: string): string => Buffer.from(name.replaceAll('`', ''), 'latin1').toString()
 
 /** Statements that only some versions run stand in comments. */
@@ -44,31 +49,39 @@ interface Known {
   readonly line: number
 }
 
+/** A statement, or a translation that gives one and may throw. */
+type Sql = string | (() => string)
+/** Runs a statement, and lists it as left out if it fails. */
+type Attempt = (line: number, what: string, text: Sql) => Promise<boolean>
+
 export async function loadDump(client: pg.ClientBase, path: string, progress: Progress): Promise<Loaded> {
   const left: LeftOut[] = []
-  const attempt = async (line: number, what: string, text: string): Promise<boolean> => {
-    await client.query('SAVEPOINT alopex_dump')
-    try {
-      await runOne(client, text)
-      await client.query('RELEASE alopex_dump')
-      return true
-    } catch (error) {
-      await client.query('ROLLBACK TO alopex_dump')
-      left.push({ line, reason: `${what}: ${(error as Error).message}` })
-      return false
-    }
+  const attempt: Attempt = async (line, what, text) => {
+    const failure = await failureOf(client, text)
+    if (failure !== undefined) left.push({ line, reason: `${what}: ${failure}` })
+    return failure === undefined
   }
   await client.query('SET LOCAL search_path = public')
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
-  const { tables, added, counters, nextNumbers, views } = await schemaOf(path, progress, left)
+  const { tables, added, counters, nextNumbers, views, names } = await schemaOf(path, progress, left)
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
     for (const text of table.before) await attempt(line, 'a type', text)
-    const columns = table.columns.map((column) => described(column, counters.has(`${table.name}.${column.name}`)))
-    if (!(await attempt(line, `table ${table.name}`, `CREATE TABLE ${quoted(table.name)} (${columns.join(', ')})`)))
-      tables.delete(table.name)
+    const made = await create({ table, line }, counters, attempt)
+    if (made === undefined) tables.delete(table.name)
+    else tables.set(table.name, { table: made, line, zoneSetting })
   }
+  const withText = [...tables.values()].find(({ table }) =>
+    table.columns.some(({ type }) => typedAs(type).kind === 'text'),
+  )
+  if (withText !== undefined)
+    left.push({
+      line: withText.line,
+      reason:
+        'the collations of all tables: case, accents and trailing spaces count here, also in unique keys and views',
+    })
+  const remarks = new Map<string, number>()
   progress.begin('rows', size)
   let rows = 0
   const zone = new DumpTimeZone()
@@ -80,7 +93,9 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
     }
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables, zone)
+      rows += await insert(client, statement, found, tables, zone, (remark) => {
+        if (!remarks.has(remark)) remarks.set(remark, statement.line)
+      })
       await client.query('RELEASE alopex_dump')
     } catch (error) {
       await client.query('ROLLBACK TO alopex_dump')
@@ -91,6 +106,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
       })
     }
   }
+  for (const [reason, line] of remarks) left.push({ line, reason })
   progress.begin('keys and indexes')
   for (const { table } of tables.values()) await settle(client, table, counters)
   for (const { table, line } of tables.values()) {
@@ -102,7 +118,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const all = [...tables.values(), ...added]
   for (const { table, line } of tables.values())
     for (const column of table.columns)
-      if (column.isNotNull && !column.isCounter && column.generated === undefined)
+      if (column.isNotNull && !column.isCounter)
         await attempt(
           line,
           `NOT NULL of ${column.name}`,
@@ -110,15 +126,77 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
         )
   const make = async (kind: 'after' | 'links'): Promise<void> => {
     for (const { table, line } of all)
-      for (const { what, text } of table[kind] as readonly Later[]) await attempt(line, `${table.name}: ${what}`, text)
+      for (const { what, text, target } of table[kind])
+        if (target === undefined || names.databaseOf(target.table) === target.database)
+          await attempt(line, `${table.name}: ${what}`, text)
+        else left.push({ line, reason: `${table.name}: ${what}: it refers to the database ${target.database}` })
   }
   await make('after')
   await make('links')
-  for (const { line, text } of views) await attempt(line, 'a view', text)
+  const relations = new Map([...tables].map(([name, { table }]) => [name, typesOf(table.columns)]))
+  for (const { table, line } of all)
+    for (const { name, source } of table.checks)
+      await attempt(line, `${table.name}: the check ${bare(name ?? source)}`, () => {
+        const test = expressionOf(source, relations.get(table.name) ?? new Map())
+        if (test.comparesText) throw new Error(`it ${COMPARES_TEXT}`)
+        return `ALTER TABLE ${quoted(table.name)} ADD ${name === undefined ? '' : `CONSTRAINT ${quoted(bare(name))}`} CHECK (${truth(test)})`
+      })
+  for (const [name, { line, text }] of views)
+    await attempt(line, `the view ${name} is left out`, () => {
+      const { sql, columns, comparesText } = queryOf(uncommented(text), relations)
+      relations.set(name, columns)
+      if (comparesText) left.push({ line, reason: `the view ${name} ${COMPARES_TEXT}` })
+      return `CREATE VIEW ${quoted(name)} AS ${sql}`
+    })
   progress.end()
   for (const { table, line } of all)
     for (const reason of table.left) left.push({ line, reason: `${table.name}: ${reason}` })
   return { tables: tables.size, rows, left: left.sort((a, b) => a.line - b.line) }
+}
+
+async function failureOf(client: pg.ClientBase, text: Sql): Promise<string | undefined> {
+  await client.query('SAVEPOINT alopex_dump')
+  try {
+    await runOne(client, typeof text === 'string' ? text : text())
+    await client.query('RELEASE alopex_dump')
+    return undefined
+  } catch (error) {
+    await client.query('ROLLBACK TO alopex_dump')
+    return (error as Error).message
+  }
+}
+
+/** Returns the table as it was made. An expression that the server refuses does not cost the table its rows. */
+async function create(
+  { table, line }: Known,
+  counters: ReadonlySet<string>,
+  attempt: Attempt,
+): Promise<MysqlTable | undefined> {
+  const own = quoted(table.name)
+  const make = (what: string, columns: readonly MysqlColumn[]): Promise<boolean> =>
+    attempt(
+      line,
+      what,
+      `CREATE TABLE ${own} (${columns.map((each) => described(each, counters.has(`${table.name}.${each.name}`))).join(', ')})`,
+    )
+  let columns = table.columns.map(ordinary)
+  for (const [i, column] of table.columns.entries())
+    if (
+      column.generated !== undefined &&
+      (await make(`${table.name}: ${column.name} ${NOT_GENERATED}`, columns.with(i, column)))
+    ) {
+      columns = columns.with(i, column)
+      await attempt(line, `table ${table.name}`, `DROP TABLE ${own}`)
+    }
+  if (!(await make(`table ${table.name}`, columns))) return undefined
+  for (const { name, default: standard } of columns)
+    if (standard !== undefined)
+      await attempt(
+        line,
+        `${table.name}: the default of ${name}`,
+        `ALTER TABLE ${own} ALTER ${quoted(name)} SET DEFAULT ${standard}`,
+      )
+  return { ...table, columns }
 }
 
 async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
@@ -128,10 +206,17 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const added: Known[] = []
   const counters = new Set<string>()
   const nextNumbers = new Map<string, bigint>()
-  const views: DumpStatement[] = []
+  const views = new Map<string, DumpStatement>()
+  const names = new DumpNames((await databaseOf(path)) ?? '(unnamed)')
   for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
-    if (INSERT.test(text)) continue
     const statement = opened(text)
+    for (const name of names.follow(statement, line)) {
+      tables.delete(name)
+      views.delete(name)
+    }
+    if (INSERT.test(text)) continue
+    if (OTHER_STRINGS.test(statement))
+      left.push({ line, reason: `${statement.slice(0, 60)}: strings are read as UTF-8, with backslash escapes` })
     zone.follow(statement)
     if (statement === '' || NEEDLESS.test(statement)) continue
     const changed = OF_TABLE.exec(statement)?.[1]
@@ -144,21 +229,27 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       const view = /^CREATE\b(?:(?!\bAS\b)[\s\S])*?\bVIEW\s+(`[^`]+`|\w+)\s+AS\s+([\s\S]*)$/i.exec(statement)
       if (/^CREATE TABLE\b/i.test(statement)) {
         const table = tableOf(statement)
-        tables.set(table.name, { table, line, zoneSetting: zone.setting })
+        if (!tables.has(table.name)) tables.set(table.name, { table, line, zoneSetting: zone.setting })
       } else if (counter !== null) counters.add(`${bare(counter[1]!)}.${bare(counter[2]!)}`)
-      else if (more !== undefined) added.push({ table: more, line })
-      else if (view !== null) {
-        // First comes a stand-in, for views that others need.
-        if (!/^SELECT\s+(?:NULL|1) AS/i.test(view[2]!))
-          views.push({ line, text: `CREATE VIEW ${sqlOf(view[1]!)} AS ${sqlOf(view[2]!)}` })
-      } else left.push({ line, reason: `not taken: ${statement.slice(0, 60).replaceAll(/\s+/g, ' ')}` })
+      else if (more !== undefined) {
+        added.push({ table: more, line })
+        for (const { name } of more.columns) left.push({ line, reason: `${more.name}: the added column ${name}` })
+      } else if (view !== null) {
+        const name = view[1]!.startsWith('`') ? bare(view[1]!) : view[1]!.toLowerCase()
+        // It replaces its stand-in, and comes after the views before it.
+        views.delete(name)
+        views.set(name, { line, text: view[2]! })
+      } else {
+        const reason = `not taken: ${statement.slice(0, 60).replaceAll(/\s+/g, ' ')}`
+        left.push({ line, reason, ...(CHANGES_ROWS.test(statement) && { isData: true }) })
+      }
     } catch (error) {
       left.push({ line, reason: `not understood: ${(error as Error).message.split('\n')[0]!.slice(0, 200)}` })
     }
   }
   for (const { table } of tables.values())
     for (const column of table.columns) if (column.isCounter) counters.add(`${table.name}.${column.name}`)
-  return { tables, added, counters, nextNumbers, views }
+  return { tables, added, counters, nextNumbers, views, names }
 }
 
 /** A table's option `AUTO_INCREMENT=50`. */
@@ -172,10 +263,10 @@ const advancing = (table: string, column: string, next: bigint): string =>
   `SELECT setval(pg_get_serial_sequence(${literal(quoted(table))}, ${literal(column)}), '${next - 1n}') FROM ${quoted(table)}
     HAVING greatest(max(${quoted(column)}), 0) < ${next - 1n}`
 
-function described({ name, type, default: standard, generated }: MysqlColumn, isCounter: boolean): string {
+function described({ name, type, generated }: MysqlColumn, isCounter: boolean): string {
   if (isCounter) return `${quoted(name)} ${type} GENERATED BY DEFAULT AS IDENTITY`
   if (generated !== undefined) return `${quoted(name)} ${type} GENERATED ALWAYS AS (${generated}) STORED`
-  return `${quoted(name)} ${type}${standard === undefined ? '' : ` DEFAULT ${standard}`}`
+  return `${quoted(name)} ${type}`
 }
 
 async function insert(
@@ -184,6 +275,7 @@ async function insert(
   [head, name, list]: RegExpExecArray,
   tables: ReadonlyMap<string, Known>,
   zone: DumpTimeZone,
+  tell: (remark: string) => void,
 ): Promise<number> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
@@ -194,7 +286,7 @@ async function insert(
   if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, zone.setting)
   function* pieces(): Generator<Buffer> {
     let piece = ''
-    for (const row of rowsOf(text, head.length, columns)) {
+    for (const row of rowsOf(text, head.length, columns, (remark) => tell(`${table!.name}: ${remark}`))) {
       piece += row
       if (piece.length < 1 << 16) continue
       yield Buffer.from(piece, 'latin1')
@@ -214,11 +306,13 @@ async function settle(client: pg.ClientBase, table: MysqlTable, counters: Readon
       await client.query(
         `SELECT setval(pg_get_serial_sequence(${literal(own)}, ${literal(column.name)}), max(${name})) FROM ${own} HAVING max(${name}) > 0`,
       )
-    else if (column.kind === 'boolean') {
+    else if (column.kind === 'boolean' && column.generated === undefined && /^[01]$/.test(column.default ?? '0')) {
       const { rows } = await client.query(`SELECT 1 FROM ${own} WHERE ${name} NOT IN (0, 1) LIMIT 1`)
       if (rows.length > 0) continue
-      const standard = column.default === undefined ? '' : `, ALTER ${name} SET DEFAULT ${/[1-9]/.test(column.default)}`
-      await client.query(
+      const standard = column.default === undefined ? '' : `, ALTER ${name} SET DEFAULT ${column.default === '1'}`
+      // This fails for a column that a generated one uses: it stays the number it was in MySQL.
+      await failureOf(
+        client,
         `ALTER TABLE ${own} ALTER ${name} DROP DEFAULT, ALTER ${name} TYPE boolean USING ${name} <> 0${standard}`,
       )
     }

@@ -10,6 +10,14 @@ export interface DumpStatement {
   readonly line: number
 }
 
+export const IN_QUOTES = /'(?:[^'\\]|\\[\s\S]|'')*'|"(?:[^"\\]|\\[\s\S]|"")*"|`(?:[^`]|``)*`/g
+const COMMENT = new RegExp(String.raw`(${IN_QUOTES.source})|/\*[\s\S]*?\*/|(?:--(?=\s)|#).*`, 'g')
+
+export const utf8 = (text: string): string => Buffer.from(text, 'latin1').toString()
+export const unquoted = (name: string): string =>
+  name.startsWith('`') ? name.slice(1, -1).replaceAll('``', '`') : name
+export const uncommented = (text: string): string => text.replaceAll(COMMENT, (_, inQuotes?: string) => inQuotes ?? ' ')
+
 const PIECE_BYTES = 4 << 20
 const DELIMITER_LINE = /^\s*DELIMITER\s+(\S+)[^\n]*(?:\n|$)/i
 

@@ -1,7 +1,11 @@
 /** Tables of MySQL and MariaDB as statements of SQL: node-sql-parser reads what a dump says of them. */
 import parser from 'node-sql-parser/build/mariadb.js'
 import { literal, quoted } from '../formats.ts'
-import type { ValueColumn } from './values.ts'
+import { type Definitions, definitionsOf, type Written } from './definitions.ts'
+import { COMPARES_TEXT, type Columns, expressionOf } from './expressions.ts'
+import { stored, typedAs } from './meanings.ts'
+import { uncommented, unquoted, utf8 } from './statements.ts'
+import { literalAt, type ValueColumn } from './values.ts'
 
 /** What is looked at of the parser's tree: its own types leave most of it out. */
 interface Valued<T = string> {
@@ -18,20 +22,17 @@ interface DataType {
   readonly length?: number
   readonly scale?: number | null
   readonly suffix?: readonly string[] | null
-  readonly expr?: Valued<readonly Valued[]>
-}
-interface GivenDefault extends Valued<string | number | null> {
-  readonly name?: { readonly name: readonly [Valued] }
-  readonly over?: { readonly type: string } | null
 }
 interface ColumnTree {
   readonly resource: 'column'
   readonly column: Part
   readonly definition: DataType
-  readonly generated?: object | null
   readonly nullable?: Valued
   readonly auto_increment?: string
-  readonly default_val?: { readonly value: GivenDefault }
+  readonly primary_key?: string
+  readonly unique?: string
+  readonly character_set?: { readonly value: Valued }
+  readonly reference_definition?: object
   readonly comment?: { readonly value: Valued }
   readonly check?: object
 }
@@ -43,7 +44,7 @@ interface KeyTree {
   readonly keyword?: string | null
   readonly index?: string | null
   readonly reference_definition?: {
-    readonly table: readonly [{ readonly table: string }]
+    readonly table: readonly [{ readonly db?: string | null; readonly table: string }]
     readonly definition: readonly Part[]
     readonly on_action?: readonly { readonly type: string; readonly value: Valued }[]
   }
@@ -55,7 +56,6 @@ interface TableTree {
 }
 
 export interface MysqlColumn extends ValueColumn {
-  readonly name: string
   readonly type: string
   readonly isNotNull: boolean
   readonly isCounter: boolean
@@ -66,6 +66,8 @@ export interface MysqlColumn extends ValueColumn {
 export interface Later {
   readonly what: string
   readonly text: string
+  /** Of a foreign key that names the database it refers to. */
+  readonly target?: { readonly database: string; readonly table: string }
 }
 export interface MysqlTable {
   readonly name: string
@@ -73,22 +75,36 @@ export interface MysqlTable {
   readonly before: readonly string[]
   readonly after: readonly Later[]
   readonly links: readonly Later[]
+  /** As MySQL writes them. */
+  readonly checks: Definitions['checks']
   /** What PostgreSQL does otherwise, or not at all. */
   readonly left: readonly string[]
 }
 
 const { Parser } = parser
-const utf8 = (text: string): string => Buffer.from(text, 'latin1').toString()
 const nameIn = (text: string): string => quoted(utf8(text))
 const textIn = (text: string): string => utf8(text.replaceAll("''", "'").replaceAll(/\\(.)/g, '$1'))
 
 /** Of `CREATE TABLE`. Throws the parser's own error for what it does not know. */
 export function tableOf(text: string): MysqlTable {
-  const bare = text.replaceAll(/\/\*M?!\d*[\s\S]*?\*\//g, '')
-  const parsed = new Parser().astify(bare, { database: 'mariadb' }) as unknown as TableTree | TableTree[]
+  const found = definitionsOf(uncommented(text.replaceAll(/\/\*!\d+ (NOT ENFORCED) \*\//g, '$1')))
+  // The parser takes no empty list, which is what remains when only checks are added.
+  if (found.written.length === 0) return built(unquoted(/TABLE\s+(.*?)\s*\(\)/i.exec(found.rest)![1]!), [], [], found)
+  const parsed = new Parser().astify(found.rest, { database: 'mariadb' }) as unknown as TableTree | TableTree[]
   const tree = Array.isArray(parsed) ? parsed[0]! : parsed
-  return built(tree.table[0].table, tree.create_definitions ?? [], tree.table_options ?? [], bare)
+  return built(tree.table[0].table, tree.create_definitions ?? [], tree.table_options ?? [], found)
 }
+
+export const typesOf = (columns: readonly MysqlColumn[]): Columns =>
+  new Map(
+    columns.map(({ name, kind, type }) => [
+      name.toLowerCase(),
+      kind === 'boolean' ? { kind: 'flag', scale: 0 } : typedAs(type),
+    ]),
+  )
+
+export const NOT_GENERATED = "is an ordinary column, with the dump's values or else NULL"
+export const ordinary = (column: MysqlColumn): MysqlColumn => ({ ...column, generated: undefined, isLeftOut: false })
 
 /** What `ALTER TABLE t ADD PRIMARY KEY …, ADD KEY …` adds: definitions as in CREATE TABLE. */
 export function addedBy(text: string): MysqlTable | undefined {
@@ -102,19 +118,28 @@ function built(
   rawName: string,
   definitions: NonNullable<TableTree['create_definitions']>,
   options: NonNullable<TableTree['table_options']>,
-  text: string,
+  { written, checks }: Definitions,
 ): MysqlTable {
   const name = utf8(rawName)
   const table = quoted(name)
   const [before, after, links, left]: [string[], Later[], Later[], string[]] = [[], [], [], []]
   const columns: MysqlColumn[] = []
-  for (const definition of definitions) {
+  for (const [i, definition] of definitions.entries()) {
     if (definition.resource !== 'column') {
       addKey(name, definition, after, links, left)
       continue
     }
-    const column = columnOf(name, definition, text, before, left)
+    const column = columnOf(name, definition, written[i]!, before, left)
     columns.push(column)
+    const key = definition.primary_key ? 'primary key' : definition.unique
+    if (key)
+      addKey(
+        name,
+        { resource: 'constraint', constraint_type: key, definition: [definition.column] },
+        after,
+        links,
+        left,
+      )
     const comment = definition.comment?.value?.value
     if (comment !== undefined)
       after.push({
@@ -125,84 +150,128 @@ function built(
   const comment = options.find(({ keyword }) => keyword === 'comment')?.value
   if (typeof comment === 'string')
     after.push({ what: 'a comment', text: `COMMENT ON TABLE ${table} IS ${literal(textIn(comment.slice(1, -1)))}` })
-  return { name, columns, before, after, links, left }
-}
-
-function columnOf(table: string, definition: ColumnTree, text: string, before: string[], left: string[]): MysqlColumn {
-  const name = utf8(definition.column.column)
-  const isCounter = definition.auto_increment !== undefined
-  const { type, ...value } = typeOf(table, name, definition, isCounter, before)
-  const given = definition.default_val?.value
-  const isNow = given?.type === 'function' && /^current_timestamp$/i.test(given.name?.name[0].value ?? '')
-  let standard: string | undefined
-  if (given?.type === 'number') standard = String(given.value)
-  else if (given?.type === 'single_quote_string' || given?.type === 'string')
-    standard = literal(textIn(String(given.value)))
-  else if (isNow) standard = 'CURRENT_TIMESTAMP'
-  else if (given !== undefined && given.type !== 'null') left.push(`the default of ${name}`)
-  if (standard !== undefined && /^'?0000-00-00/.test(standard)) standard = undefined
-  if (given?.over?.type === 'on update') left.push(`ON UPDATE CURRENT_TIMESTAMP of ${name}: a trigger can do it`)
-  const escaped = definition.column.column.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')
-  // The parser's trees mix up AND and OR: the text is taken as it stands.
-  const generated =
-    definition.generated === null || definition.generated === undefined
-      ? undefined
-      : new RegExp(`\`${escaped}\`[^\\n]*? AS \\((.*)\\)(?: (?:STORED|VIRTUAL|PERSISTENT))?`, 'i').exec(text)?.[1]
+  const types = typesOf(columns)
+  const jsonChecks = written.filter(isJson).map(({ check }) => check)
   return {
     name,
-    type,
-    ...value,
-    isNotNull: definition.nullable?.value === 'not null',
-    isCounter,
-    default: standard,
-    generated: generated === undefined ? undefined : sqlOf(generated),
-    ...(generated !== undefined && { isLeftOut: true }),
+    columns: columns.map((column) => translated(column, types, left)),
+    checks: checks.filter(({ source }) => !jsonChecks.includes(source)),
+    before,
+    after,
+    links,
+    left,
   }
 }
 
-/** An expression or query as PostgreSQL quotes it. */
-export const sqlOf = (text: string): string => utf8(text).replaceAll(/`([^`]*)`/g, (_, name: string) => quoted(name))
+/** MariaDB's JSON is text with this check. */
+const isJson = ({ check }: Written): boolean => /^\(json_valid\([^()]*\)\)$/i.test(check ?? '')
+
+/** `generated` is still as MySQL writes it: translating it takes the types of all columns. */
+function columnOf(
+  table: string,
+  definition: ColumnTree,
+  written: Written,
+  before: string[],
+  left: string[],
+): MysqlColumn {
+  const name = utf8(definition.column.column)
+  const isCounter = definition.auto_increment !== undefined
+  const column = { name, ...typeOf(table, name, definition, written, before) }
+  const { suffix, scale } = definition.definition
+  if (written.onUpdate !== undefined) left.push(`ON UPDATE CURRENT_TIMESTAMP of ${name}: a trigger can do it`)
+  if (suffix?.some((word) => /zerofill/i.test(word))) left.push(`ZEROFILL of ${name}`)
+  if (typedAs(column.type).kind === 'float' && typeof scale === 'number')
+    left.push(`the rounding of ${name} to ${scale} decimals`)
+  if (definition.reference_definition) left.push(`REFERENCES of ${name}`)
+  if (definition.check || (isJson(written) && column.type !== 'jsonb')) left.push(`a check of ${name}`)
+  let standard: string | undefined
+  try {
+    standard = defaultOf(written.default ?? 'NULL', column, left)
+  } catch (error) {
+    left.push(`the default of ${name}: ${(error as Error).message}`)
+  }
+  const { generated } = written
+  const isNotNull = definition.nullable?.value === 'not null' && generated === undefined
+  return { ...column, isNotNull, isCounter, default: standard, generated }
+}
+
+function defaultOf(
+  source: string,
+  column: ValueColumn & { readonly type: string },
+  left: string[],
+): string | undefined {
+  if (/^(?:current_timestamp|now)\b/i.test(source)) return 'CURRENT_TIMESTAMP'
+  const constant = source.replace(/^\((.*)\)$/s, '$1').replace(/^"([^'"]*)"$/, "'$1'")
+  const found = literalAt(constant, 0, column, () => left.push(`the default ${source} of ${column.name}`))
+  if (found?.end === constant.length) {
+    if (found.value === null) return undefined
+    const isNumber = (column.kind === 'number' || column.kind === 'boolean') && /^-?[\d.]+$/.test(found.value)
+    return isNumber ? found.value : literal(utf8(found.value))
+  }
+  const value = expressionOf(source, new Map())
+  if (value.comparesText) throw new Error(`it ${COMPARES_TEXT}`)
+  return stored(value, typedAs(column.type))
+}
+
+function translated(column: MysqlColumn, types: Columns, left: string[]): MysqlColumn {
+  if (column.generated === undefined) return column
+  try {
+    const value = expressionOf(column.generated, types)
+    const generated = stored(value, typedAs(column.type))
+    if (value.comparesText) left.push(`the generated column ${column.name} ${COMPARES_TEXT}`)
+    return { ...column, generated, isLeftOut: true }
+  } catch (error) {
+    left.push(`${column.name} ${NOT_GENERATED}: ${(error as Error).message}`)
+    return ordinary(column)
+  }
+}
 
 function typeOf(
   table: string,
   column: string,
-  { definition, check }: ColumnTree,
-  isCounter: boolean,
+  { definition, auto_increment: counter, character_set: characters }: ColumnTree,
+  written: Written,
   before: string[],
-): ValueColumn & { readonly type: string } {
-  const { dataType, length, scale, suffix, expr } = definition
-  const isUnsigned = (suffix ?? []).some((word) => /unsigned/i.test(word))
+): Omit<ValueColumn, 'name'> & { readonly type: string } {
+  const { length, scale, suffix } = definition
+  const { labels } = written
+  const isBinary = /^binary$/i.test(characters?.value.value ?? '')
+  const dataType = isBinary
+    ? definition.dataType.replace(/char/i, 'BINARY').replace(/text/i, 'BLOB')
+    : definition.dataType
+  const isUnsigned = (suffix ?? []).some((word) => /unsigned|zerofill/i.test(word))
   const plain = (type: string) => ({ type, kind: 'plain' as const })
+  const number = (type: string) => ({ type, kind: 'number' as const })
   switch (dataType.toUpperCase()) {
     case 'TINYINT':
-      return length === 1 ? { type: 'smallint', kind: 'boolean' } : plain('smallint')
+      return length === 1 ? { type: 'smallint', kind: 'boolean' } : number('smallint')
     case 'BOOLEAN':
     case 'BOOL':
       return { type: 'smallint', kind: 'boolean' }
     case 'SMALLINT':
-      return plain(isUnsigned ? 'integer' : 'smallint')
+      return number(isUnsigned ? 'integer' : 'smallint')
     case 'YEAR':
-      return plain('smallint')
+      return { type: 'smallint', kind: 'year' }
     case 'MEDIUMINT':
-      return plain('integer')
+      return number('integer')
     case 'INT':
     case 'INTEGER':
-      return plain(isUnsigned ? 'bigint' : 'integer')
+      return number(isUnsigned ? 'bigint' : 'integer')
     case 'BIGINT':
       // Keys count from 1 and do not come so far.
-      return plain(isUnsigned && !isCounter && !/id$/i.test(column) ? 'numeric(20)' : 'bigint')
+      return number(isUnsigned && counter === undefined && !/id$/i.test(column) ? 'numeric(20)' : 'bigint')
     case 'DECIMAL':
     case 'NUMERIC':
-      return plain(`numeric(${length ?? 10},${scale ?? 0})`)
+      return number(`numeric(${length ?? 10},${scale ?? 0})`)
     case 'FLOAT':
-      return plain('real')
+      return number(typeof scale !== 'number' && (length ?? 0) > 24 ? 'double precision' : 'real')
     case 'DOUBLE':
     case 'REAL':
-      return plain('double precision')
+      return number('double precision')
     case 'DATE':
       return { type: 'date', kind: 'date' }
     case 'TIME':
-      return plain('interval')
+      return { type: 'interval', kind: 'time' }
     case 'DATETIME':
       return { type: `timestamp(${length ?? 0})`, kind: 'date' }
     case 'TIMESTAMP':
@@ -216,14 +285,16 @@ function typeOf(
       return { type: `bit(${length ?? 1})`, kind: 'bits', length: length ?? 1 }
     case 'ENUM': {
       const name = quoted(`${table}_${column}`)
-      const labels = expr!.value.map(({ value }) => literal(textIn(value)))
-      before.push(`CREATE TYPE ${name} AS ENUM (${labels.join(', ')})`)
-      return { type: name, kind: 'enum' }
+      before.push(`CREATE TYPE ${name} AS ENUM (${labels.map((label) => literal(utf8(label))).join(', ')})`)
+      return { type: name, kind: 'enum', labels }
     }
+    case 'SET':
+      return { type: 'text', kind: 'set', labels }
+    case 'BINARY':
+      return { type: 'bytea', kind: 'bytes', length: length ?? 1 }
     default:
       if (/blob|binary/i.test(dataType)) return { type: 'bytea', kind: 'bytes' }
-      if (/text/i.test(dataType)) return plain(JSON.stringify(check ?? '').includes('json_valid') ? 'jsonb' : 'text')
-      if (/^set$/i.test(dataType)) return plain('text')
+      if (/text/i.test(dataType)) return plain(isJson(written) ? 'jsonb' : 'text')
       throw new Error(`the type ${dataType} of ${column} has no counterpart`)
   }
 }
@@ -244,6 +315,7 @@ function addKey(name: string, definition: KeyTree, after: Later[], links: Later[
     const { table: to, definition: theirs, on_action: actions } = definition.reference_definition!
     const rules = (actions ?? []).map((action) => `${action.type} ${action.value.value}`).join(' ')
     links.push({
+      ...(to[0].db && { target: { database: utf8(to[0].db), table: utf8(to[0].table) } }),
       what: `the foreign key ${utf8(definition.constraint ?? '')}`,
       text: `ALTER TABLE ${table} ADD ${definition.constraint ? `CONSTRAINT ${nameIn(definition.constraint)} ` : ''}FOREIGN KEY (${list})
         REFERENCES ${nameIn(to[0].table)} (${theirs.map((each) => nameIn(each.column)).join(', ')}) ${rules}`,

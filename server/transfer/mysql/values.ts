@@ -6,11 +6,25 @@
 import { ConfigError } from '../../config/config.ts'
 import { endOfQuoted } from './statements.ts'
 
-export type ValueKind = 'plain' | 'bytes' | 'bits' | 'boolean' | 'date' | 'instant' | 'enum'
+export type ValueKind =
+  | 'plain'
+  | 'number'
+  | 'year'
+  | 'time'
+  | 'set'
+  | 'bytes'
+  | 'bits'
+  | 'boolean'
+  | 'date'
+  | 'instant'
+  | 'enum'
 export interface ValueColumn {
+  readonly name: string
   readonly kind: ValueKind
-  /** Of bits. */
+  /** Of bits, and of bytes that are padded. */
   readonly length?: number
+  /** Of an enum or a set. */
+  readonly labels?: readonly string[]
   /** The server reckons it. */
   readonly isLeftOut?: boolean
 }
@@ -19,10 +33,14 @@ const UNESCAPED: Readonly<Record<string, string>> = { 0: '\0', n: '\n', r: '\r',
 const COPIED: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 const NULL = '\\N'
 
-/** `at`: behind VALUES. Every character is a byte. */
-export function* rowsOf(text: string, from: number, columns: readonly ValueColumn[]): Generator<string> {
+const LITERAL = /\s*(?:_\w+\s*)?(?:(NULL|TRUE|FALSE)\b|(0x[0-9a-f]*|[bx]'[^']*')|([-+]?[\d.]+(?:e[-+]?\d+)?)|')/iy
+
+/** Called with a remark on a value that is not stored as it was. */
+type Tell = (remark: string) => void
+
+/** `from`: behind VALUES. Every character is a byte. */
+export function* rowsOf(text: string, from: number, columns: readonly ValueColumn[], tell: Tell): Generator<string> {
   const blank = /[\s,]*/y
-  const token = /\s*(?:(_\w+)\s+)?(?:(NULL|TRUE|FALSE)\b|(0x[0-9a-f]*|[bx]'[^']*')|([-+]?[\d.]+(?:e[-+]?\d+)?)|')/iy
   let at = from
   for (;;) {
     blank.lastIndex = at
@@ -32,22 +50,12 @@ export function* rowsOf(text: string, from: number, columns: readonly ValueColum
     if (text[at] !== '(') throw new ConfigError(`what follows the values is not understood: ${text.slice(at, at + 30)}`)
     const fields: string[] = []
     for (let i = 0; text[at] !== ')'; i++) {
-      token.lastIndex = at + 1
-      const found = token.exec(text)
       const column = columns[i]
-      if (found === null) throw new ConfigError(`a value is no literal: ${text.slice(at + 1, at + 30)}`)
       if (column === undefined) throw new ConfigError(`a row has more than ${columns.length} values`)
-      at = token.lastIndex
-      let field: string
-      if (found[2] !== undefined) field = wordOf(found[2].toUpperCase())
-      else if (found[4] !== undefined) field = fieldOf(found[4], column)
-      else if (found[3] !== undefined) field = fieldOf(bytesOf(found[3], column), column)
-      else {
-        const end = endOfQuoted(text, at - 1)
-        field = fieldOf(unescaped(text.slice(at, end - 1)), column, true)
-        at = end
-      }
-      if (column.isLeftOut !== true) fields.push(field)
+      const found = literalAt(text, at + 1, column, tell)
+      if (found === undefined) throw new ConfigError(`a value is no literal: ${text.slice(at + 1, at + 30)}`)
+      at = found.end
+      if (column.isLeftOut !== true) fields.push(found.value === null ? NULL : copied(found.value))
       while (text[at] === ' ') at++
       if (text[at] !== ',' && text[at] !== ')')
         throw new ConfigError(`a value is no literal: ${text.slice(at, at + 30)}`)
@@ -57,9 +65,31 @@ export function* rowsOf(text: string, from: number, columns: readonly ValueColum
   }
 }
 
-const wordOf = (word: string): string => (word === 'NULL' ? NULL : word === 'TRUE' ? '1' : '0')
+/** The literal that stands at `at`, as input for the column's type. */
+export function literalAt(
+  text: string,
+  at: number,
+  column: ValueColumn,
+  tell: Tell,
+): { readonly value: string | null; readonly end: number } | undefined {
+  LITERAL.lastIndex = at
+  const found = LITERAL.exec(text)
+  if (found === null) return undefined
+  const [, word, bytes, digits] = found
+  let end = LITERAL.lastIndex
+  let given: string
+  if (word?.toUpperCase() === 'NULL') return { value: null, end }
+  if (word !== undefined) given = numberOf(word.toUpperCase() === 'TRUE' ? '1' : '0', column)
+  else if (digits !== undefined) given = numberOf(digits, column)
+  else if (bytes !== undefined) given = bytesOf(bytes, column)
+  else {
+    end = endOfQuoted(text, end - 1)
+    given = unescaped(text.slice(LITERAL.lastIndex, end - 1))
+  }
+  return { value: inputOf(given, column, tell), end }
+}
 
-const unescaped = (text: string): string =>
+export const unescaped = (text: string): string =>
   /[\\']/.test(text)
     ? text.replaceAll(/\\([\s\S])|''/g, (_, character: string | undefined) =>
         character === undefined
@@ -68,38 +98,57 @@ const unescaped = (text: string): string =>
       )
     : text
 
-/** 0x4142, x'4142' and b'101' are strings of bytes. */
+/** The string that a number stands for in this column. */
+function numberOf(digits: string, { kind, labels }: ValueColumn): string {
+  if (kind === 'bits') return fromHex(BigInt.asUintN(64, BigInt(digits)).toString(16))
+  if (kind === 'enum') return labels![Number(digits) - 1] ?? ''
+  if (kind === 'set') return labels!.filter((_, i) => (BigInt(digits) >> BigInt(i)) & 1n).join(',')
+  return kind === 'year' && Number(digits) === 0 ? '0000' : digits
+}
+
+/** 0x4142, x'4142' and b'101' are strings of bytes, or numbers where one is expected. */
 function bytesOf(literal: string, { kind }: ValueColumn): string {
   const isBits = /^b/i.test(literal)
   const digits = isBits ? literal.slice(2, -1) : literal.replace(/^0x|^x'|'$/gi, '')
   const hex = isBits ? BigInt(`0b${digits || '0'}`).toString(16) : digits
-  if (kind === 'plain' && isBits) return String(Number.parseInt(digits, 2))
-  return Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').toString('latin1')
+  return kind === 'number' || kind === 'boolean' || kind === 'year' ? String(BigInt(`0x0${hex}`)) : fromHex(hex)
 }
 
-function fieldOf(text: string, { kind, length }: ValueColumn, isQuoted = false): string {
+const fromHex = (hex: string): string =>
+  Buffer.from(hex.padStart(hex.length + (hex.length % 2), '0'), 'hex').toString('latin1')
+
+function inputOf(text: string, { name, kind, length = 0, labels }: ValueColumn, tell: Tell): string | null {
   switch (kind) {
     case 'bytes':
-      return `\\\\x${Buffer.from(text, 'latin1').toString('hex')}`
-    case 'bits': {
-      const bits =
-        isQuoted || /[^\d]/.test(text) || text.length <= 8
-          ? [...Buffer.from(text, 'latin1')].map((byte) => byte.toString(2).padStart(8, '0')).join('')
-          : text
-      return bits.slice(-length!).padStart(length!, '0')
-    }
+      return `\\x${Buffer.from(text.padEnd(length, '\0'), 'latin1').toString('hex')}`
+    case 'bits':
+      return BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)
+        .toString(2)
+        .padStart(length, '0')
     case 'date':
     case 'instant':
-      // MySQL's nought is no day.
-      if (/^0000-00-00|-00(?:-|\b)/.test(text)) return NULL
-      return copied(text)
+      // The year comes first, even when it has two digits.
+      if (!/^\d+-(?:00|\d+-00)/.test(text)) return text.replace(/^\d\d(?=[-/.])/, fullYear)
+      tell(`dates of ${name} with a zero month or day became NULL`)
+      return null
     case 'enum':
       // What was no label when it came.
-      return text === '' ? NULL : copied(text)
+      if (text !== '' || labels!.includes('')) return text
+      tell(`empty values of the enum ${name} became NULL`)
+      return null
+    case 'year':
+      return text.replace(/^\d\d?$/, fullYear)
+    case 'time':
+      // 1230 is 00:12:30, not so many seconds.
+      return text.replace(/(?<=^-?)\d+(?=\.|$)/, (digits) => digits.padStart(6, '0').replace(/(..)(..)$/, ':$1:$2'))
     case 'boolean':
+    case 'number':
+    case 'set':
     case 'plain':
-      return copied(text)
+      return text
   }
 }
+
+const fullYear = (digits: string): string => String(Number(digits) + (Number(digits) < 70 ? 2000 : 1900))
 const copied = (text: string): string =>
   /[\\\n\r\t]/.test(text) ? text.replaceAll(/[\\\n\r\t]/g, (each) => COPIED[each]!) : text

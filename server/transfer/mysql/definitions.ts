@@ -1,0 +1,65 @@
+/**
+ * Takes the expressions out of a CREATE TABLE, as they are written, and leaves the rest for the parser. They are found in a copy of the
+ * text in which everything inside quotes and parentheses is masked:
+ *
+ *     `h` decimal(10,2) AS ((`z` / 2)) STORED  →  `_` decimal(____) AS (_________) STORED
+ */
+import { IN_QUOTES } from './statements.ts'
+import { unescaped } from './values.ts'
+
+/** Of one column or key. */
+export interface Written {
+  readonly generated: string | undefined
+  readonly default: string | undefined
+  readonly onUpdate: string | undefined
+  readonly check: string | undefined
+  /** The strings in its first parentheses: the labels of an enum or a set. */
+  readonly labels: readonly string[]
+}
+export interface Definitions {
+  readonly rest: string
+  /** One for each definition in `rest`. */
+  readonly written: readonly Written[]
+  readonly checks: readonly { readonly name: string | undefined; readonly source: string }[]
+}
+
+const GENERATED = /\s(?:GENERATED\s+ALWAYS\s+)?AS\s*(\(_*\))(?:\s*(?:STORED|VIRTUAL|PERSISTENT))?/di
+const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\(_*\)|[-+\w.]+)/di
+const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\(_*\))?/di
+const CHECK = /(?:\bCONSTRAINT\s+(?:(`_*`|\w+)\s+)?)?\bCHECK\s*(\(_*\))(\s*NOT ENFORCED)?/di
+
+export function definitionsOf(text: string): Definitions {
+  const [from, to] = /\((_*)\)/d.exec(masked(text))?.indices?.[1] ?? []
+  if (from === undefined) throw new Error('a table without a list of columns')
+  const body = text.slice(from, to)
+  const [kept, written, checks]: [string[], Written[], Definitions['checks'][number][]] = [[], [], []]
+  for (const part of masked(body).matchAll(/[^,]+/g)) {
+    let rest = body.slice(part.index, part.index + part[0].length)
+    const cut = (pattern: RegExp): (string | undefined)[] => {
+      const [whole, ...groups] = pattern.exec(masked(rest))?.indices ?? []
+      const found = groups.map((range) => range && rest.slice(...range))
+      if (whole !== undefined) rest = `${rest.slice(0, whole[0])} ${rest.slice(whole[1])}`
+      return found
+    }
+    const [name, check, unenforced] = cut(CHECK)
+    if (check !== undefined && unenforced === undefined) checks.push({ name, source: check })
+    if (rest.trim() === '') continue
+    const list = rest.slice(masked(rest).indexOf('('), masked(rest).indexOf(')'))
+    const labels = (list.match(IN_QUOTES) ?? []).map((label) => unescaped(label.slice(1, -1)))
+    written.push({ generated: cut(GENERATED)[0], default: cut(DEFAULT)[0], onUpdate: cut(ON_UPDATE)[0], check, labels })
+    kept.push(rest)
+  }
+  return { rest: text.slice(0, from) + kept.join(',') + text.slice(to), written, checks }
+}
+
+function masked(text: string): string {
+  let depth = 0
+  return text
+    .replaceAll(IN_QUOTES, (all) => all[0] + '_'.repeat(all.length - 2) + all[0])
+    .replaceAll(/./gs, (character) => {
+      if (character === ')') depth--
+      const shown = depth > 0 ? '_' : character
+      if (character === '(') depth++
+      return shown
+    })
+}
