@@ -317,6 +317,7 @@ function* statementSteps(
   const { planned, operator } = prepared
   const txn = session.transaction.ensure()
   if (row.volatility === 'v' || !txn.hasBegun) txn.beginStatement()
+  if (planned.writes.length > 0) session.runner.beforeWrite(session.transaction.statementMark())
   const x = session.runner.newExecution(txn, planned.outerSlots, args)
   const steps = runPlan(operator, x, session.tablesInUse.begin(planned))
   try {

@@ -141,7 +141,6 @@ export class Runner implements Runs {
     this.#beforeCalls ??= this.#session.transaction.statementMark()
   }
 
-  /** For a statement that seems only to read: it comes to hold the state before the next write of a function. */
   nextWrite: { before?: Level } = {}
   beforeWrite(mark: Level): void {
     this.nextWrite.before = mark

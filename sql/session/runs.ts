@@ -1,4 +1,5 @@
 /** What a session (backend.ts) may ask of the parts above it, which run its statements and keep them by name. */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import type { Execution, Instruments, MutableRow } from '../executor/operator.ts'
@@ -10,6 +11,7 @@ import type { Field, MaybePromise, Sink } from './session.ts'
 import type { PreparedQuery, Statement } from './statement.ts'
 import type { StatementCache } from './statement-cache.ts'
 import type { Suspensions } from './suspend.ts'
+import type { Level } from './transaction.ts'
 
 /** A prepared statement of this session. */
 export interface Named {
@@ -75,6 +77,9 @@ export interface Runs {
   apart<T>(work: () => MaybePromise<T>): MaybePromise<T>
   /** A function that may throw Suspend is about to be called. */
   beforeCall(): void
+  /** For a statement that seems only to read: it comes to hold the state before the next write of a function. */
+  readonly nextWrite: { readonly before?: Level }
+  beforeWrite(mark: Level): void
   /** Whether the present restartable work has called one. */
   readonly hasCalled: boolean
   /**

@@ -257,7 +257,8 @@ export function* queryRows<F extends Asking>(
         }
       }
       if (mark !== undefined) {
-        txn.hideFrom(undefined)
+        // Any other reads by the view of its caller, which goes on hiding what it has written.
+        if (frame.isVolatile) txn.hideFrom(undefined)
         yield* held
       }
       return prepared.fields === undefined ? x.affected : count
