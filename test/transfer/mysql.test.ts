@@ -18,6 +18,9 @@ async function load(path: string): Promise<{ loaded: Loaded; db: Database }> {
     const loaded = await loadDump(client, path, QUIET)
     await client.query('COMMIT')
     return { loaded, db }
+  } catch (error) {
+    await client.query('ROLLBACK')
+    throw error
   } finally {
     client.release()
   }
@@ -239,22 +242,61 @@ test('views answer as MariaDB 10.11 did', async () => {
   for (const [i, [query, expected]] of answers.entries()) expect(await answer(`v${i}`), query).toBe(expected)
 })
 
-test('a view that is not known to mean the same is listed', async () => {
-  const unknown = [
-    'z ^ 2',
-    'd - d',
-    'z / 3 * 3',
-    'left(s, -1)',
-    's || s',
-    'e + 0',
-    'version()',
-    'z << 1',
-    'z xor 1',
-    '0x41',
-    '"s"',
+const AS_WRITTEN = 'is taken as written, and may mean something else here'
+
+test('a view with something unknown is made as written, and listed', async () => {
+  const answers: [string, string][] = [
+    [overSample('bit_length(s)'), '32|24|NULL'],
+    [overSample('bit_length(s) + z / 2'), '34.5000|-975.5000|NULL'],
+    [overSample('round(z / 3 * 3, 2)'), '5.00|-1999.00|0.00'],
+    [overSample('round(p, -1)'), '20|0|NULL'],
+    [overSample('`id` << 1'), '2|4|6'],
+    [overSample("position('`' in 'a\\'^`')"), '4|4|4'],
+    // The server refuses the translation, in which the count is a bigint.
+    [overSample('left(s, id + 0)'), 'é|ab|NULL'],
+    ['with recursive c as (select 1 as x union all select x + 1 from c where x < 3) select x from c', '1|2|3'],
+    ['with c (z) as (select p from t where id = 1) select z + 1 as x from c', '20.99'],
+    ['select x + 1 as x from v4', '3|5|7'],
   ]
-  const { left } = await loadText(SAMPLE + viewsOf(unknown.map(overSample)))
-  expect(left).toEqual(unknown.map((_, i) => expect.stringContaining(`the view v${i} is left out`)))
+  const { left, answer } = await loadText(SAMPLE + viewsOf(answers.map(([query]) => query)))
+  expect(left).toEqual(answers.map((_, i) => `the view v${i} ${AS_WRITTEN}`))
+  for (const [i, [query, expected]] of answers.entries()) expect(await answer(`v${i}`), query).toBe(expected)
+})
+
+test('a view that means something else, or that the server refuses, is left out', async () => {
+  const sources = ['z ^ 2', '(z << 1) ^ 2', 'ascii(s) + (d - d)', 's || s', 'e + 0', 'z xor 1', "s = 'a' and nothing()"]
+  const { left } = await loadText(SAMPLE + viewsOf(sources.map(overSample)))
+  expect(left).toEqual(sources.map((_, i) => expect.stringContaining(`the view v${i} is left out`)))
+})
+
+test('generated columns and defaults are taken as written too, but not checks', async () => {
+  const { left, answer } = await loadText(`
+    CREATE TABLE g (z int CHECK (z & 1 = 1), a decimal(6,2) AS (z / 3 * 2), b int AS (z & 4), c int DEFAULT (ascii('a')));
+    INSERT INTO g (z) VALUES (5);`)
+  expect(await answer('g')).toBe('(5,3.33,4,97)')
+  expect(left).toEqual([
+    `g: the generated column a ${AS_WRITTEN}`,
+    `g: the generated column b ${AS_WRITTEN}`,
+    `g: the default of c ${AS_WRITTEN}`,
+    'g: the check (z & 1 = 1) is left out: it may mean something else here',
+  ])
+})
+
+test('dumps written by other tools or by hand', async () => {
+  const { db, left } = await loadText(`
+    CREATE TABLE shop.a (id int, b bit(1), j text CHECK (j IS NULL OR json_valid(j)),
+      c datetime(3) DEFAULT (current_timestamp(3)), d datetime(3) DEFAULT CURRENT_TIMESTAMP (3), PRIMARY KEY (id));
+    DELETE FROM a;
+    TRUNCATE TABLE a;
+    INSERT INTO a (id, b, j) VALUES (1,'1','[1]');
+    CREATE TABLE b (id int PRIMARY KEY, up int, FOREIGN KEY (up) REFERENCES shop.b (id));
+    INSERT INTO b VALUES (1,1);
+    DROP TABLE b;
+    CREATE VIEW v AS SELECT b, j, concat(id, 'x'), c = d AS same FROM a;
+    DELETE FROM a WHERE id = 2;`)
+  expect(left).toEqual([expect.stringContaining('a: the check'), 'not taken: DELETE FROM a WHERE id = 2'])
+  expect(await db.query('SELECT * FROM v')).toEqual([{ b: '1', j: [1], concat: '1x', same: true }])
+  await expect(db.execute('INSERT INTO b VALUES (2, 9)')).rejects.toMatchObject({ code: '23503' })
 })
 
 test('generated columns, literals and defaults are stored as MariaDB 10.11 did', async () => {
@@ -265,7 +307,7 @@ test('generated columns, literals and defaults are stored as MariaDB 10.11 did',
     CREATE TABLE l (a bit(8), b int, c enum('2','1',''), d set('x','y'), e time, f year, g float(30), h char(3) CHARACTER SET binary, i date,
       j bigint DEFAULT -9007199254740993, k bit(3) DEFAULT 5, m varchar(9) DEFAULT 'a\\n\tb', n decimal(5,2) DEFAULT (5 / 2));
     INSERT INTO l (a,b,c,d,e,f,g,h,i) VALUES (5,0x31,1,3,1230,20,1.23456789012,'a','01-02-03'),('5',b'11','','y','-838:59:59',0,1,'abc','2020-01-01');`)
-  expect(left).toEqual([])
+  expect(left).toEqual([expect.stringContaining('g: b stays smallint')])
   expect(await answer('g')).toBe('(5,1,0.05,2,0,2,"5,)")|(1999,0,19.99,666,1,1,"1999,)")|(,,,,,,)')
   const defaults = '-9007199254740993,101,"a\\\\n\tb",2.50'
   expect((await answer('l')).split('|')).toEqual([
@@ -276,6 +318,7 @@ test('generated columns, literals and defaults are stored as MariaDB 10.11 did',
 
 test("what a table loses is listed, and it keeps the dump's values", async () => {
   const { loaded, left, answer } = await loadText(`
+    USE shop;
     CREATE TABLE g (z int, a int AS (z ^ 2), b int AS (z + 1), c int AS (b + 1), d date, s text DEFAULT (uuid()) CHECK (s <> 'a'));
     INSERT INTO g VALUES (5,7,6,7,'2020-05-00','b');
     ALTER TABLE g ADD CONSTRAINT f FOREIGN KEY (z) REFERENCES other.g (z);
@@ -283,10 +326,10 @@ test("what a table loses is listed, and it keeps the dump's values", async () =>
   expect(await answer('g')).toBe('(5,7,6,7,,b)')
   expect(left).toEqual(
     [
-      'c is an ordinary',
-      'the check',
-      'the default of s',
       'a is an ordinary',
+      'c is an ordinary',
+      'the default of s',
+      'the check',
       'dates of d',
       'the database other',
       'UPDATE',

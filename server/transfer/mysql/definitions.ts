@@ -24,8 +24,8 @@ export interface Definitions {
 }
 
 const GENERATED = /\s(?:GENERATED\s+ALWAYS\s+)?AS\s*(\(_*\))(?:\s*(?:STORED|VIRTUAL|PERSISTENT))?/di
-const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\(_*\)|[-+\w.]+)/di
-const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\(_*\))?/di
+const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\s*\(_*\)|[-+\w.]+)/di
+const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\s*\(_*\))?/di
 const CHECK = /(?:\bCONSTRAINT\s+(?:(`_*`|\w+)\s+)?)?\bCHECK\s*(\(_*\))(\s*NOT ENFORCED)?/di
 
 export function definitionsOf(text: string): Definitions {

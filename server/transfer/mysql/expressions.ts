@@ -1,7 +1,10 @@
 /**
- * Rewrites an expression or a query of MySQL so that it means the same here, or throws. The words of a query's clauses are copied;
- * the expressions between them are read with MySQL's precedence and written as `meanings.ts` says. (node-sql-parser's trees will not
+ * Rewrites an expression or a query of MySQL so that it means the same here. The words of a query's clauses are copied; the
+ * expressions between them are read with MySQL's precedence and written as `meanings.ts` says. (node-sql-parser's trees will not
  * do: they mix up AND and OR, and lose digits.)
+ *
+ * An unknown function or operation stays as written amid what is translated. The last resort, for unknown syntax or a translation
+ * that the server refuses, is the whole text as written. Only what is known to mean something else throws.
  */
 import { literal, quoted } from '../formats.ts'
 import {
@@ -9,6 +12,7 @@ import {
   arithmetic,
   called,
   compared,
+  differs,
   listed,
   only,
   refuse,
@@ -20,27 +24,65 @@ import {
   text,
   truth,
   typedAs,
+  UnknownMeaning,
 } from './meanings.ts'
 import { IN_QUOTES, unquoted, utf8 } from './statements.ts'
 import { unescaped } from './values.ts'
 
 /** By name in lower case. */
 export type Columns = ReadonlyMap<string, Typed>
-export interface Translated extends Term {
-  /** Of a query. */
+/** One way to write the source here. They come in lists, the most faithful first. */
+export interface Reading {
+  readonly sql: string
+  /** Of a query, as far as they are known. */
   readonly columns: Columns
-  /** The answer depends on a collation, and those are not carried over. */
-  readonly comparesText: boolean
+  /** Why its answers may differ from MySQL's. */
+  readonly doubt: string | undefined
 }
 
-export const COMPARES_TEXT = 'compares text, in which case, accents and trailing spaces count here'
+export const queryOf = (source: string, relations: ReadonlyMap<string, Columns>): Reading[] =>
+  readingsOf(source, relations, ({ sql }) => sql)
 
-export const expressionOf = (source: string, columns: Columns): Translated =>
-  new Reader(source, new Map([['', columns]])).whole()
+/** A default or a generated value, for a column of this type. */
+export const expressionOf = (source: string, columns: Columns, type: string): Reading[] =>
+  readingsOf(source, new Map([['', columns]]), (value) => stored(value, typedAs(type)))
 
-export const queryOf = (source: string, relations: ReadonlyMap<string, Columns>): Translated =>
-  new Reader(source, relations).whole()
+/** Never a doubtful one, which could turn away rows that MySQL takes. */
+export function checkOf(source: string, columns: Columns): Reading[] {
+  const best = readingsOf(source, new Map([['', columns]]), truth)[0]!
+  if (best.doubt === undefined) return [best]
+  throw new Error(`it ${best.doubt === AS_WRITTEN ? 'may mean something else here' : best.doubt}`)
+}
 
+function readingsOf(
+  source: string,
+  relations: ReadonlyMap<string, Columns>,
+  write: (value: Term) => string,
+): Reading[] {
+  const decoded = utf8(source)
+  const operator = /\^|\|\|/.exec(decoded.replaceAll(IN_QUOTES, "''"))?.[0]
+  if (operator !== undefined) differs(operator)
+  const written: Reading = { sql: decoded.replaceAll(IN_QUOTES, requoted), columns: new Map(), doubt: AS_WRITTEN }
+  const translated = ifKnown(() => new Reader(decoded, relations).whole(write))
+  return translated === undefined ? [written] : [translated, written]
+}
+
+function requoted(token: string): string {
+  if (token.startsWith("'")) return literal(unescaped(token.slice(1, -1)))
+  return token.startsWith('`') ? nameOf(token) : token
+}
+
+function ifKnown<T>(translate: () => T): T | undefined {
+  try {
+    return translate()
+  } catch (error) {
+    if (error instanceof UnknownMeaning) return undefined
+    throw error
+  }
+}
+
+const AS_WRITTEN = 'is taken as written, and may mean something else here'
+const COMPARES_TEXT = 'compares text, in which case, accents and trailing spaces count here'
 const TOKEN = new RegExp(
   String.raw`${IN_QUOTES.source}|\d*\.?\d+(?:e[-+]?\d+)?\b|[\p{L}\d_$]+|<=>|<[>=<]|>[=>]|!=|\S`,
   'giu',
@@ -65,11 +107,14 @@ class Reader {
   readonly #tokens: readonly string[]
   /** The tables and views that the text mentions, with the names they go by. */
   readonly #relations: { readonly names: readonly string[]; readonly columns: Columns }[] = []
+  /** A CTE that is recursive or renames its columns: these must not be taken for a table's columns of the same names. */
+  readonly #hasUntypedColumns: boolean
   #at = 0
-  #comparesText = false
+  #doubt: string | undefined
 
   constructor(source: string, relations: ReadonlyMap<string, Columns>) {
-    this.#tokens = utf8(source).match(TOKEN) ?? []
+    this.#tokens = source.match(TOKEN) ?? []
+    this.#hasUntypedColumns = /\bwith\s+recursive\b|\)\s*as\s*\(/i.test(source)
     const words = ['', ...this.#tokens.filter((token) => !/^as$/i.test(token))]
     for (const [i, word] of words.entries()) {
       const columns = relations.get(unquoted(word)) ?? relations.get(word.toLowerCase())
@@ -77,10 +122,20 @@ class Reader {
     }
   }
 
-  whole(): Translated {
+  whole(write: (value: Term) => string): Reading {
     const result = this.#clauses()
     this.#expect('')
-    return { ...result, comparesText: this.#comparesText }
+    const sql = ifKnown(() => write(result)) ?? this.#asWritten(result.sql).sql
+    return { sql, columns: result.columns, doubt: this.#doubt }
+  }
+
+  #asWritten(sql: string): Term {
+    this.#doubt = AS_WRITTEN
+    return term(sql, 'other')
+  }
+
+  #truth(a: Term): string {
+    return ifKnown(() => truth(a)) ?? this.#asWritten(a.sql).sql
   }
 
   #peek(ahead = 0): string {
@@ -125,10 +180,11 @@ class Reader {
         parts.push(this.#take('(') ? this.#enclosed('from').sql : nameOf(this.#next()))
       else if (clause === 'on' && parts.at(-1) === ',') clause = 'from'
       else {
+        const callee = NAME.test(word) && word !== 'cast' && this.#peek(1) === '(' ? word : undefined
         const value = this.#expression()
-        if (/^(?:on|where|having)$/.test(clause)) parts.push(truth(value))
+        if (/^(?:on|where|having)$/.test(clause)) parts.push(this.#truth(value))
         else if (clause === 'select') {
-          const shown = this.#selected(value)
+          const shown = this.#selected(value, this.#peek(-1) === ')' ? callee : undefined)
           selects.at(-1)!.push(shown)
           parts.push(shown.sql)
         } else if (clause === 'order') {
@@ -169,25 +225,35 @@ class Reader {
     return { ...inner, sql: `(${inner.sql})` }
   }
 
-  #selected(value: Term): Term & { readonly name: string } {
+  /** Without an alias, a call is named after the function as written, whatever that is translated to. */
+  #selected(value: Term, callee: string | undefined): Term & { readonly name: string } {
     const { sql } = value.kind === 'quotient' ? rounded(value) : value
     const hasAlias = this.#take('as') || (NAME.test(this.#peek()) && !CLAUSE.test(this.#peek()))
-    const alias = hasAlias ? ` AS ${nameOf(this.#next())}` : ''
-    return { ...value, sql: sql + alias, name: keyOf(this.#peek(-1)) }
+    const alias = hasAlias ? this.#next() : callee
+    return {
+      ...value,
+      sql: alias === undefined ? sql : `${sql} AS ${nameOf(alias)}`,
+      name: keyOf(alias ?? this.#peek(-1)),
+    }
   }
 
   #expression(level = 0): Term {
     if (level === LEVELS.length) return this.#operand()
-    if (level === COMPARISON && this.#take('not')) return term(`(NOT ${truth(this.#expression(level))})`, 'truth')
+    if (level === COMPARISON && this.#take('not')) return term(`(NOT ${this.#truth(this.#expression(level))})`, 'truth')
     let a = this.#expression(level + 1)
     while (LEVELS[level]!.test(this.#peek())) {
       const operator = this.#next().toLowerCase()
-      if (level < COMPARISON) a = term(`(${truth(a)} ${operator} ${truth(this.#expression(level + 1))})`, 'truth')
+      if (level < COMPARISON)
+        a = term(`(${this.#truth(a)} ${operator} ${this.#truth(this.#expression(level + 1))})`, 'truth')
       else if (level === COMPARISON) a = term(`(${this.#comparison(a, operator)})`, 'truth')
       else if (this.#take('interval')) a = this.#shifted(a, operator)
-      else a = arithmetic(operator.replace('mod', '%'), a, this.#expression(level + 1))
+      else a = this.#arithmetic(operator.replace('mod', '%'), a, this.#expression(level + 1))
     }
     return a
+  }
+
+  #arithmetic(operator: string, a: Term, b: Term): Term {
+    return ifKnown(() => arithmetic(operator, a, b)) ?? this.#asWritten(`(${a.sql} ${operator} ${b.sql})`)
   }
 
   #comparison(a: Term, operator: string): string {
@@ -196,7 +262,7 @@ class Reader {
       return `NOT (${this.#comparison(a, this.#next().toLowerCase())})`
     if (operator === 'is') {
       const not = this.#take('not') ? 'NOT ' : ''
-      return `${this.#peek() === 'null' ? a.sql : truth(a)} IS ${not}${this.#next()}`
+      return `${this.#peek() === 'null' ? a.sql : this.#truth(a)} IS ${not}${this.#next()}`
     }
     if (operator === 'between') {
       const low = next()
@@ -217,11 +283,11 @@ class Reader {
   }
 
   #compare(a: Term, operator: string, b: Term): string {
+    const write = ([x, y]: readonly Term[]): string => `${x!.sql} ${operator} ${y!.sql}`
     // A label that is spelled differently is an error here, never another answer.
-    if (a.kind === 'enum' && /^(?:=|<>|!=)$/.test(operator) && /^'.*'$/.test(b.sql))
-      return `${a.sql} ${operator} ${b.sql}`
-    const { sql, kind } = compared([a, b], ([x, y]) => `${x!.sql} ${operator} ${y!.sql}`)
-    if (kind === 'text') this.#comparesText = true
+    if (a.kind === 'enum' && /^(?:=|<>|!=)$/.test(operator) && /^'.*'$/.test(b.sql)) return write([a, b])
+    const { sql, kind } = ifKnown(() => compared([a, b], write)) ?? this.#asWritten(write([a, b]))
+    if (kind === 'text') this.#doubt ??= COMPARES_TEXT
     return sql
   }
 
@@ -237,14 +303,15 @@ class Reader {
     const token = this.#next()
     const word = token.toLowerCase()
     if (word === '(') return this.#enclosed()
-    if (word === '-') return arithmetic('-', term('0', 'integer'), this.#operand())
-    if (word === '!') return term(`(NOT ${truth(this.#operand())})`, 'truth')
+    if (word === '-' && /^\d{1,18}$/.test(this.#peek())) return term(`(-${this.#next()})`, 'integer')
+    if (word === '-') return this.#arithmetic('-', term('0', 'integer'), this.#operand())
+    if (word === '!') return term(`(NOT ${this.#truth(this.#operand())})`, 'truth')
     if (word === 'exists') return term(`EXISTS ${this.#operand().sql}`, 'truth')
     if (word === 'case') return this.#case()
     if (word === 'null') return term('NULL', 'null')
     if (word === 'true' || word === 'false') return term(word, 'truth')
     if (/^_utf8(?:mb[34])?$/.test(word)) return this.#operand()
-    if (/^'.*'$/s.test(word)) return term(literal(unescaped(token.slice(1, -1))), 'text')
+    if (/^'.*'$/s.test(word)) return term(requoted(token), 'text')
     if (/^\d{1,18}$/.test(word)) return term(word, 'integer')
     if (/^\d*\.?\d+$/.test(word)) return term(word, 'decimal', word.split('.')[1]?.length)
     if (/^[\d.]+e[-+]?\d+$/.test(word)) return term(`${word}::float8`, 'float')
@@ -260,6 +327,7 @@ class Reader {
 
   #typeOf(column: string, relation?: string): Typed {
     const named = this.#relations.filter(({ names }) => relation !== undefined && names.includes(relation))
+    if (named.length === 0 && this.#hasUntypedColumns) return OTHER
     return agreed((named.length > 0 ? named : this.#relations).flatMap(({ columns }) => columns.get(column) ?? []))
   }
 
@@ -272,8 +340,9 @@ class Reader {
 
   #call(name: string): Term {
     const isDistinct = this.#take('distinct')
-    const result = called(name, this.#arguments())
-    if (result.kind === 'text' && /^(?:min|max|greatest|least|nullif)$/.test(name)) this.#comparesText = true
+    const terms = this.#arguments()
+    const result = ifKnown(() => called(name, terms)) ?? this.#asWritten(`${name}(${listed(terms)})`)
+    if (result.kind === 'text' && /^(?:min|max|greatest|least|nullif)$/.test(name)) this.#doubt ??= COMPARES_TEXT
     const sql = isDistinct ? result.sql.replace('(', '(DISTINCT ') : result.sql
     return { ...result, sql: this.#take('over') ? `(${sql} OVER ${this.#operand().sql})` : sql }
   }
@@ -301,12 +370,14 @@ class Reader {
     const [heads, results]: [string[], Term[]] = [[], []]
     while (this.#take('when')) {
       const test = this.#expression()
-      heads.push(`WHEN ${subject === undefined ? truth(test) : this.#compare(subject, '=', test)} THEN`)
+      heads.push(`WHEN ${subject === undefined ? this.#truth(test) : this.#compare(subject, '=', test)} THEN`)
       this.#expect('then')
       results.push(this.#expression())
     }
     if (this.#take('else')) results.push(this.#expression())
     this.#expect('end')
-    return alike(results, (all) => `CASE ${all.map(({ sql }, i) => `${heads[i] ?? 'ELSE'} ${sql}`).join(' ')} END`)
+    const write = (all: readonly Term[]): string =>
+      `CASE ${all.map(({ sql }, i) => `${heads[i] ?? 'ELSE'} ${sql}`).join(' ')} END`
+    return ifKnown(() => alike(results, write)) ?? this.#asWritten(write(results))
   }
 }

@@ -8,11 +8,11 @@ import { copyIn } from '../copy-streams.ts'
 import { literal, quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
-import { COMPARES_TEXT, expressionOf, queryOf } from './expressions.ts'
-import { truth, typedAs } from './meanings.ts'
+import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
+import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
 import { type DumpStatement, IN_QUOTES, statementsOf, uncommented } from './statements.ts'
-import { addedBy, type MysqlColumn, type MysqlTable, NOT_GENERATED, ordinary, tableOf, typesOf } from './tables.ts'
+import { addedBy, type MysqlTable, tableOf, typesOf } from './tables.ts'
 import { DumpTimeZone } from './time-zone.ts'
 import { rowsOf } from './values.ts'
 
@@ -49,10 +49,19 @@ interface Known {
   readonly line: number
 }
 
-/** A statement, or a translation that gives one and may throw. */
-type Sql = string | (() => string)
 /** Runs a statement, and lists it as left out if it fails. */
-type Attempt = (line: number, what: string, text: Sql) => Promise<boolean>
+type Attempt = (line: number, what: string, text: string) => Promise<boolean>
+
+/** Something that is made from an expression or a query. */
+interface Computed {
+  readonly line: number
+  readonly what: string
+  readonly readings: () => readonly Reading[]
+  readonly statement: (sql: string) => string
+  /** What becomes of it if it cannot be made. */
+  readonly otherwise?: string
+}
+type Compute = (computed: Computed) => Promise<Reading | undefined>
 
 export async function loadDump(client: pg.ClientBase, path: string, progress: Progress): Promise<Loaded> {
   const left: LeftOut[] = []
@@ -61,6 +70,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
     if (failure !== undefined) left.push({ line, reason: `${what}: ${failure}` })
     return failure === undefined
   }
+  const compute: Compute = (computed) => firstAccepted(client, computed, left)
   await client.query('SET LOCAL search_path = public')
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
@@ -68,7 +78,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
     for (const text of table.before) await attempt(line, 'a type', text)
-    const made = await create({ table, line }, counters, attempt)
+    const made = await create({ table, line }, counters, attempt, compute)
     if (made === undefined) tables.delete(table.name)
     else tables.set(table.name, { table: made, line, zoneSetting })
   }
@@ -108,7 +118,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   }
   for (const [reason, line] of remarks) left.push({ line, reason })
   progress.begin('keys and indexes')
-  for (const { table } of tables.values()) await settle(client, table, counters)
+  for (const known of tables.values()) await settle(client, known, counters, attempt)
   for (const { table, line } of tables.values()) {
     const next = nextNumbers.get(table.name)
     const counter = table.columns.find(({ name }) => counters.has(`${table.name}.${name}`))
@@ -127,7 +137,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const make = async (kind: 'after' | 'links'): Promise<void> => {
     for (const { table, line } of all)
       for (const { what, text, target } of table[kind])
-        if (target === undefined || names.databaseOf(target.table) === target.database)
+        if (target === undefined || names.mayBeIn(target.table, target.database))
           await attempt(line, `${table.name}: ${what}`, text)
         else left.push({ line, reason: `${table.name}: ${what}: it refers to the database ${target.database}` })
   }
@@ -136,28 +146,32 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const relations = new Map([...tables].map(([name, { table }]) => [name, typesOf(table.columns)]))
   for (const { table, line } of all)
     for (const { name, source } of table.checks)
-      await attempt(line, `${table.name}: the check ${bare(name ?? source)}`, () => {
-        const test = expressionOf(source, relations.get(table.name) ?? new Map())
-        if (test.comparesText) throw new Error(`it ${COMPARES_TEXT}`)
-        return `ALTER TABLE ${quoted(table.name)} ADD ${name === undefined ? '' : `CONSTRAINT ${quoted(bare(name))}`} CHECK (${truth(test)})`
+      await compute({
+        line,
+        what: `${table.name}: the check ${bare(name ?? source)}`,
+        readings: () => checkOf(source, relations.get(table.name) ?? new Map()),
+        statement: (sql) =>
+          `ALTER TABLE ${quoted(table.name)} ADD ${name === undefined ? '' : `CONSTRAINT ${quoted(bare(name))}`} CHECK (${sql})`,
       })
-  for (const [name, { line, text }] of views)
-    await attempt(line, `the view ${name} is left out`, () => {
-      const { sql, columns, comparesText } = queryOf(uncommented(text), relations)
-      relations.set(name, columns)
-      if (comparesText) left.push({ line, reason: `the view ${name} ${COMPARES_TEXT}` })
-      return `CREATE VIEW ${quoted(name)} AS ${sql}`
+  for (const [name, { line, text }] of views) {
+    const made = await compute({
+      line,
+      what: `the view ${name}`,
+      readings: () => queryOf(uncommented(text), relations),
+      statement: (sql) => `CREATE VIEW ${quoted(name)} AS ${sql}`,
     })
+    if (made !== undefined) relations.set(name, made.columns)
+  }
   progress.end()
   for (const { table, line } of all)
     for (const reason of table.left) left.push({ line, reason: `${table.name}: ${reason}` })
   return { tables: tables.size, rows, left: left.sort((a, b) => a.line - b.line) }
 }
 
-async function failureOf(client: pg.ClientBase, text: Sql): Promise<string | undefined> {
+async function failureOf(client: pg.ClientBase, text: string): Promise<string | undefined> {
   await client.query('SAVEPOINT alopex_dump')
   try {
-    await runOne(client, typeof text === 'string' ? text : text())
+    await runOne(client, text)
     await client.query('RELEASE alopex_dump')
     return undefined
   } catch (error) {
@@ -166,36 +180,69 @@ async function failureOf(client: pg.ClientBase, text: Sql): Promise<string | und
   }
 }
 
+/** Makes it from the first reading that the server accepts. Lists that reading's doubt, or why there is none. */
+async function firstAccepted(
+  client: pg.ClientBase,
+  { line, what, readings, statement, otherwise = 'is left out' }: Computed,
+  left: LeftOut[],
+): Promise<Reading | undefined> {
+  const failures: string[] = []
+  let candidates: readonly Reading[] = []
+  try {
+    candidates = readings()
+  } catch (error) {
+    failures.push((error as Error).message)
+  }
+  for (const reading of candidates) {
+    const failure = await failureOf(client, statement(reading.sql))
+    if (failure === undefined) {
+      if (reading.doubt !== undefined) left.push({ line, reason: `${what} ${reading.doubt}` })
+      return reading
+    }
+    failures.push(failure)
+  }
+  left.push({ line, reason: `${what} ${otherwise}: ${failures[0]}` })
+  return undefined
+}
+
 /** Returns the table as it was made. An expression that the server refuses does not cost the table its rows. */
 async function create(
   { table, line }: Known,
   counters: ReadonlySet<string>,
   attempt: Attempt,
+  compute: Compute,
 ): Promise<MysqlTable | undefined> {
   const own = quoted(table.name)
-  const make = (what: string, columns: readonly MysqlColumn[]): Promise<boolean> =>
-    attempt(
+  const creating = (definitions: readonly string[]): string => `CREATE TABLE ${own} (${definitions.join(', ')})`
+  const columns = [...table.columns]
+  const definitions = columns.map(
+    ({ name, type }) =>
+      `${quoted(name)} ${type}${counters.has(`${table.name}.${name}`) ? ' GENERATED BY DEFAULT AS IDENTITY' : ''}`,
+  )
+  for (const [i, column] of table.columns.entries()) {
+    const { name, type, generated } = column
+    if (generated === undefined) continue
+    const defined = (sql: string): string => `${quoted(name)} ${type} GENERATED ALWAYS AS (${sql}) STORED`
+    const made = await compute({
       line,
-      what,
-      `CREATE TABLE ${own} (${columns.map((each) => described(each, counters.has(`${table.name}.${each.name}`))).join(', ')})`,
-    )
-  let columns = table.columns.map(ordinary)
-  for (const [i, column] of table.columns.entries())
-    if (
-      column.generated !== undefined &&
-      (await make(`${table.name}: ${column.name} ${NOT_GENERATED}`, columns.with(i, column)))
-    ) {
-      columns = columns.with(i, column)
-      await attempt(line, `table ${table.name}`, `DROP TABLE ${own}`)
-    }
-  if (!(await make(`table ${table.name}`, columns))) return undefined
-  for (const { name, default: standard } of columns)
-    if (standard !== undefined)
-      await attempt(
-        line,
-        `${table.name}: the default of ${name}`,
-        `ALTER TABLE ${own} ALTER ${quoted(name)} SET DEFAULT ${standard}`,
-      )
+      what: `${table.name}: the generated column ${name}`,
+      readings: () => expressionOf(generated, typesOf(columns), type),
+      statement: (sql) => creating(definitions.with(i, defined(sql))),
+      otherwise: "is an ordinary column, with the dump's values or else NULL",
+    })
+    if (made === undefined) continue
+    definitions[i] = defined(made.sql)
+    columns[i] = { ...column, isLeftOut: true }
+    await attempt(line, `table ${table.name}`, `DROP TABLE ${own}`)
+  }
+  if (!(await attempt(line, `table ${table.name}`, creating(definitions)))) return undefined
+  for (const { name, type, default: standard, computedDefault } of columns) {
+    const what = `${table.name}: the default of ${name}`
+    const statement = (sql: string): string => `ALTER TABLE ${own} ALTER ${quoted(name)} SET DEFAULT ${sql}`
+    if (standard !== undefined) await attempt(line, what, statement(standard))
+    if (computedDefault !== undefined)
+      await compute({ line, what, readings: () => expressionOf(computedDefault, new Map(), type), statement })
+  }
   return { ...table, columns }
 }
 
@@ -207,7 +254,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const counters = new Set<string>()
   const nextNumbers = new Map<string, bigint>()
   const views = new Map<string, DumpStatement>()
-  const names = new DumpNames((await databaseOf(path)) ?? '(unnamed)')
+  const names = new DumpNames(await databaseOf(path))
   for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
     const statement = opened(text)
     for (const name of names.follow(statement, line)) {
@@ -218,7 +265,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
     if (OTHER_STRINGS.test(statement))
       left.push({ line, reason: `${statement.slice(0, 60)}: strings are read as UTF-8, with backslash escapes` })
     zone.follow(statement)
-    if (statement === '' || NEEDLESS.test(statement)) continue
+    if (statement === '' || NEEDLESS.test(statement) || names.deletesNothing(statement)) continue
     const changed = OF_TABLE.exec(statement)?.[1]
     const next = changed === undefined ? undefined : nextNumberIn(statement)
     if (next !== undefined) nextNumbers.set(bare(changed!), next)
@@ -263,12 +310,6 @@ const advancing = (table: string, column: string, next: bigint): string =>
   `SELECT setval(pg_get_serial_sequence(${literal(quoted(table))}, ${literal(column)}), '${next - 1n}') FROM ${quoted(table)}
     HAVING greatest(max(${quoted(column)}), 0) < ${next - 1n}`
 
-function described({ name, type, generated }: MysqlColumn, isCounter: boolean): string {
-  if (isCounter) return `${quoted(name)} ${type} GENERATED BY DEFAULT AS IDENTITY`
-  if (generated !== undefined) return `${quoted(name)} ${type} GENERATED ALWAYS AS (${generated}) STORED`
-  return `${quoted(name)} ${type}`
-}
-
 async function insert(
   client: pg.ClientBase,
   { text }: DumpStatement,
@@ -298,7 +339,12 @@ async function insert(
 }
 
 /** Numbers that only say yes and no become boolean; counters go on where they were. */
-async function settle(client: pg.ClientBase, table: MysqlTable, counters: ReadonlySet<string>): Promise<void> {
+async function settle(
+  client: pg.ClientBase,
+  { table, line }: Known,
+  counters: ReadonlySet<string>,
+  attempt: Attempt,
+): Promise<void> {
   const own = quoted(table.name)
   for (const column of table.columns) {
     const name = quoted(column.name)
@@ -306,13 +352,17 @@ async function settle(client: pg.ClientBase, table: MysqlTable, counters: Readon
       await client.query(
         `SELECT setval(pg_get_serial_sequence(${literal(own)}, ${literal(column.name)}), max(${name})) FROM ${own} HAVING max(${name}) > 0`,
       )
-    else if (column.kind === 'boolean' && column.generated === undefined && /^[01]$/.test(column.default ?? '0')) {
+    else if (
+      column.kind === 'boolean' &&
+      column.isLeftOut !== true &&
+      /^[01]$/.test(column.default ?? column.computedDefault ?? '0')
+    ) {
       const { rows } = await client.query(`SELECT 1 FROM ${own} WHERE ${name} NOT IN (0, 1) LIMIT 1`)
       if (rows.length > 0) continue
       const standard = column.default === undefined ? '' : `, ALTER ${name} SET DEFAULT ${column.default === '1'}`
-      // This fails for a column that a generated one uses: it stays the number it was in MySQL.
-      await failureOf(
-        client,
+      await attempt(
+        line,
+        `${table.name}: ${column.name} stays smallint`,
         `ALTER TABLE ${own} ALTER ${name} DROP DEFAULT, ALTER ${name} TYPE boolean USING ${name} <> 0${standard}`,
       )
     }

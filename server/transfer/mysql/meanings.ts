@@ -1,6 +1,6 @@
 /**
  * The operators and functions of MySQL that have an exact counterpart, and for which kinds of values: `a - b` is the same for numbers
- * but not for dates. Whatever is not listed here throws, so that the import names it instead of giving it another meaning.
+ * but not for dates. Whatever is not listed here throws `UnknownMeaning`, and is then taken as written.
  */
 export type Kind =
   | 'integer'
@@ -37,8 +37,14 @@ const NUMBERS: readonly Kind[] = ['null', 'integer', 'decimal', 'quotient', 'flo
 export const term = (sql: string, kind: Kind, scale = 0): Term => ({ sql, kind, scale })
 export const listed = (terms: readonly Term[]): string => terms.map(({ sql }) => sql).join(', ')
 
+export class UnknownMeaning extends Error {}
+
 export function refuse(what: string): never {
-  throw new Error(`${what} is not known to mean the same here`)
+  throw new UnknownMeaning(what)
+}
+
+export function differs(what: string): never {
+  throw new Error(`${what} means something else here`)
 }
 
 export function typedAs(type: string): Typed {
@@ -64,9 +70,7 @@ const counted = (a: Term): Term => (a.kind === 'truth' || a.kind === 'flag' ? te
 
 export function only(given: Term, ...kinds: readonly Kind[]): Term {
   const a = counted(given)
-  return a.kind === 'null' || kinds.includes(a.kind)
-    ? a
-    : refuse(`this use of ${a.kind === 'quotient' ? 'a quotient' : a.sql}`)
+  return a.kind === 'null' || kinds.includes(a.kind) ? a : refuse(a.sql)
 }
 
 /** MySQL computes in 64 bits. */
@@ -119,6 +123,7 @@ export function compared(given: readonly Term[], write: (terms: readonly Term[])
 }
 
 export function arithmetic(operator: string, a: Term, b: Term): Term {
+  if ([a, b].some(({ kind }) => kind === 'date' || kind === 'datetime')) differs(`${operator} with a date`)
   const [x, y] = [number(a), number(b)]
   const divisor = `nullif(${y.sql}, 0)`
   const result = alike([x, y], () => `(${x.sql} ${operator} ${/[/%]/.test(operator) ? divisor : y.sql})`)

@@ -2,8 +2,8 @@
 import parser from 'node-sql-parser/build/mariadb.js'
 import { literal, quoted } from '../formats.ts'
 import { type Definitions, definitionsOf, type Written } from './definitions.ts'
-import { COMPARES_TEXT, type Columns, expressionOf } from './expressions.ts'
-import { stored, typedAs } from './meanings.ts'
+import type { Columns } from './expressions.ts'
+import { typedAs } from './meanings.ts'
 import { uncommented, unquoted, utf8 } from './statements.ts'
 import { literalAt, type ValueColumn } from './values.ts'
 
@@ -59,7 +59,10 @@ export interface MysqlColumn extends ValueColumn {
   readonly type: string
   readonly isNotNull: boolean
   readonly isCounter: boolean
-  readonly default: string | undefined
+  /** A constant or the current time, in our SQL. */
+  readonly default?: string
+  /** Any other default. This and `generated` are as MySQL writes them. */
+  readonly computedDefault?: string
   readonly generated: string | undefined
 }
 /** Made after the rows are there; `what` names it where it cannot be. */
@@ -102,9 +105,6 @@ export const typesOf = (columns: readonly MysqlColumn[]): Columns =>
       kind === 'boolean' ? { kind: 'flag', scale: 0 } : typedAs(type),
     ]),
   )
-
-export const NOT_GENERATED = "is an ordinary column, with the dump's values or else NULL"
-export const ordinary = (column: MysqlColumn): MysqlColumn => ({ ...column, generated: undefined, isLeftOut: false })
 
 /** What `ALTER TABLE t ADD PRIMARY KEY …, ADD KEY …` adds: definitions as in CREATE TABLE. */
 export function addedBy(text: string): MysqlTable | undefined {
@@ -150,11 +150,10 @@ function built(
   const comment = options.find(({ keyword }) => keyword === 'comment')?.value
   if (typeof comment === 'string')
     after.push({ what: 'a comment', text: `COMMENT ON TABLE ${table} IS ${literal(textIn(comment.slice(1, -1)))}` })
-  const types = typesOf(columns)
   const jsonChecks = written.filter(isJson).map(({ check }) => check)
   return {
     name,
-    columns: columns.map((column) => translated(column, types, left)),
+    columns,
     checks: checks.filter(({ source }) => !jsonChecks.includes(source)),
     before,
     after,
@@ -166,7 +165,6 @@ function built(
 /** MariaDB's JSON is text with this check. */
 const isJson = ({ check }: Written): boolean => /^\(json_valid\([^()]*\)\)$/i.test(check ?? '')
 
-/** `generated` is still as MySQL writes it: translating it takes the types of all columns. */
 function columnOf(
   table: string,
   definition: ColumnTree,
@@ -184,46 +182,23 @@ function columnOf(
     left.push(`the rounding of ${name} to ${scale} decimals`)
   if (definition.reference_definition) left.push(`REFERENCES of ${name}`)
   if (definition.check || (isJson(written) && column.type !== 'jsonb')) left.push(`a check of ${name}`)
-  let standard: string | undefined
-  try {
-    standard = defaultOf(written.default ?? 'NULL', column, left)
-  } catch (error) {
-    left.push(`the default of ${name}: ${(error as Error).message}`)
-  }
   const { generated } = written
   const isNotNull = definition.nullable?.value === 'not null' && generated === undefined
-  return { ...column, isNotNull, isCounter, default: standard, generated }
+  return { ...column, isNotNull, isCounter, generated, ...defaultOf(written.default ?? 'NULL', column, left) }
 }
 
 function defaultOf(
   source: string,
-  column: ValueColumn & { readonly type: string },
+  column: ValueColumn,
   left: string[],
-): string | undefined {
-  if (/^(?:current_timestamp|now)\b/i.test(source)) return 'CURRENT_TIMESTAMP'
+): Pick<MysqlColumn, 'default' | 'computedDefault'> {
   const constant = source.replace(/^\((.*)\)$/s, '$1').replace(/^"([^'"]*)"$/, "'$1'")
+  if (/^(?:current_timestamp|now)\s*(?:\([\d\s]*\))?$/i.test(constant)) return { default: 'CURRENT_TIMESTAMP' }
   const found = literalAt(constant, 0, column, () => left.push(`the default ${source} of ${column.name}`))
-  if (found?.end === constant.length) {
-    if (found.value === null) return undefined
-    const isNumber = (column.kind === 'number' || column.kind === 'boolean') && /^-?[\d.]+$/.test(found.value)
-    return isNumber ? found.value : literal(utf8(found.value))
-  }
-  const value = expressionOf(source, new Map())
-  if (value.comparesText) throw new Error(`it ${COMPARES_TEXT}`)
-  return stored(value, typedAs(column.type))
-}
-
-function translated(column: MysqlColumn, types: Columns, left: string[]): MysqlColumn {
-  if (column.generated === undefined) return column
-  try {
-    const value = expressionOf(column.generated, types)
-    const generated = stored(value, typedAs(column.type))
-    if (value.comparesText) left.push(`the generated column ${column.name} ${COMPARES_TEXT}`)
-    return { ...column, generated, isLeftOut: true }
-  } catch (error) {
-    left.push(`${column.name} ${NOT_GENERATED}: ${(error as Error).message}`)
-    return ordinary(column)
-  }
+  if (found?.end !== constant.length) return { computedDefault: source }
+  if (found.value === null) return {}
+  const isNumber = (column.kind === 'number' || column.kind === 'boolean') && /^-?[\d.]+$/.test(found.value)
+  return { default: isNumber ? found.value : literal(utf8(found.value)) }
 }
 
 function typeOf(
@@ -294,7 +269,7 @@ function typeOf(
       return { type: 'bytea', kind: 'bytes', length: length ?? 1 }
     default:
       if (/blob|binary/i.test(dataType)) return { type: 'bytea', kind: 'bytes' }
-      if (/text/i.test(dataType)) return plain(isJson(written) ? 'jsonb' : 'text')
+      if (/text/i.test(dataType)) return plain(/json_valid/i.test(written.check ?? '') ? 'jsonb' : 'text')
       throw new Error(`the type ${dataType} of ${column} has no counterpart`)
   }
 }
@@ -321,8 +296,8 @@ function addKey(name: string, definition: KeyTree, after: Later[], links: Later[
         REFERENCES ${nameIn(to[0].table)} (${theirs.map((each) => nameIn(each.column)).join(', ')}) ${rules}`,
     })
   } else if (kind.startsWith('unique'))
-    after.push({ what: `the key ${index}`, text: `CREATE UNIQUE INDEX ${own} ON ${table} (${list})` })
+    after.push({ what: `the key ${index ?? list}`, text: `CREATE UNIQUE INDEX ${own} ON ${table} (${list})` })
   else if (kind === 'key' || kind === 'index')
-    after.push({ what: `the key ${index}`, text: `CREATE INDEX ${own} ON ${table} (${list})` })
+    after.push({ what: `the key ${index ?? list}`, text: `CREATE INDEX ${own} ON ${table} (${list})` })
   else left.push(`${kind} ${index ?? ''}`.trim())
 }

@@ -125,6 +125,7 @@ function inputOf(text: string, { name, kind, length = 0, labels }: ValueColumn, 
       return BigInt(`0x0${Buffer.from(text, 'latin1').toString('hex')}`)
         .toString(2)
         .padStart(length, '0')
+        .slice(-length) // Some tools write a bit as '0' or '1'.
     case 'date':
     case 'instant':
       // The year comes first, even when it has two digits.
