@@ -40,7 +40,10 @@ export function answered(session: Backend, start: () => Answering): unknown {
       }
       const { promise } = value as Pause
       if (calls === undefined) {
-        if (value instanceof OwnWork) throw cannotWait()
+        if (value instanceof OwnWork) {
+          answering.return(undefined)
+          throw cannotWait()
+        }
         if (promise !== undefined) throw new Suspend(promise, 'Lock')
         lookUp()
         continue

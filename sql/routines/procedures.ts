@@ -1,12 +1,14 @@
 /** Procedures, whatever they are written in: run by CALL. */
+
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { LANGUAGE } from '../catalog/languages.ts'
 import type { Pause } from '../executor/operator.ts'
+import { cannotWait } from '../executor/suspend.ts'
 import type { Backend } from '../session/backend.ts'
 import { RecordValue, type Value } from '../types/value.ts'
 import { runPlpgsqlProcedure } from './plpgsql/functions.ts'
-import { waitFor } from './plpgsql/machine.ts'
-import { checkExecute } from './rights.ts'
+import { ownWork } from './plpgsql/queries.ts'
+import { checkExecute, keepingScope } from './rights.ts'
 import { runSqlProcedure } from './sql-language.ts'
 
 /** Yields what it waits for; gives the values of OUT and INOUT parameters. `isTop`: it may end the transaction. */
@@ -18,7 +20,8 @@ export function* runProcedure(
 ): Generator<Pause, Value, undefined> {
   checkExecute(session, row)
   if (row.language === LANGUAGE.plpgsql) return yield* runPlpgsqlProcedure(session, row, args, isTop)
-  const out = yield* waitFor(session, runSqlProcedure(session, row, args))
+  if (session.mustAnswer) throw cannotWait()
+  const out = yield* ownWork(session, Promise.resolve(keepingScope(session, () => runSqlProcedure(session, row, args))))
   if (out === undefined) return null
   const types = (row.allArgTypes ?? []).filter((_, i) => 'ob'.includes(row.argModes![i]!))
   return new RecordValue(out, types)

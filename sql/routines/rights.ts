@@ -1,10 +1,12 @@
 /** As whom, and with which settings, a routine runs: SECURITY DEFINER and SET; and who may run it. */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
 import type { Backend } from '../session/backend.ts'
 import { checkIdentity } from '../session/control.ts'
 import { sqlError } from '../types/error.ts'
+import { keepingView } from './own-view.ts'
 
 export type Inside = <T>(work: () => T) => T
 
@@ -36,9 +38,12 @@ const entered: { readonly session: Backend; readonly own: ReadonlyMap<string, st
 
 /**
  * Starts a routine's statement that may go on asynchronously, as DDL does. By then the routine has paused and left its scope, so its
- * user, settings and transition tables are put back before the statement's next step, and stay until it ends.
+ * user, settings, transition tables and snapshot are put back before the statement's next step, and stay until it ends.
  */
-export function keepingScope<T>(session: Backend, start: () => T | Promise<T>): T | Promise<T> {
+export const keepingScope = <T>(session: Backend, start: () => T | Promise<T>): T | Promise<T> =>
+  keepingView(session, () => keepingIdentity(session, start))
+
+function keepingIdentity<T>(session: Backend, start: () => T | Promise<T>): T | Promise<T> {
   const { context, settings } = session
   const names = entered.flatMap((each) => (each.session === session ? [...each.own.keys()] : []))
   const hasScope = session.isDefiner || names.length > 0 || (context.transitions?.size ?? 0) > 0

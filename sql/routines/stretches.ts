@@ -12,9 +12,6 @@ import { paceOf } from './plpgsql/machine.ts'
 import { type Inside, scopeOf } from './rights.ts'
 import { Stepper } from './stepper.ts'
 
-/** Calls that are running inside one another now. */
-let depth = 0
-
 export const inStretches = <Y, T>(
   session: Backend,
   row: FunctionRow,
@@ -43,8 +40,9 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
   }
 
   next(): IteratorResult<Y | Pause, T> {
+    const { transaction } = this.#session
     // Recursion has no loop that would look at the time slice.
-    if (depth > 1 && this.#txn === undefined && !this.#hasRested && paceOf(this.#session).over()) {
+    if (transaction.stretches > 1 && this.#txn === undefined && !this.#hasRested && paceOf(this.#session).over()) {
       this.#hasRested = true
       return { done: false, value: SLICE_OVER }
     }
@@ -52,11 +50,10 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
     const outer = this.#row.volatility === 'v' ? txn.switchView(this.#own, true) : undefined
     this.#own = undefined
     let step: IteratorResult<Y, T>
-    const { transaction } = this.#session
-    const { readsAsCaller } = transaction
+    const { readsAsCaller, worksBegun } = transaction
     transaction.readsAsCaller = outer === undefined
     txn.beginInner()
-    depth++
+    transaction.stretches++
     try {
       step = this.#scope === undefined ? this.#steps.next() : this.#inScope(this.#scope)
       if (outer !== undefined && step.done !== true) this.#own = txn.switchView()
@@ -64,11 +61,11 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
       this.close()
       throw error
     } finally {
-      depth--
+      transaction.stretches--
       txn.endInner()
       transaction.readsAsCaller = readsAsCaller
       if (outer !== undefined) {
-        if (txn.written > this.#before) outer.hiddenFrom ??= this.#before
+        if (txn.written > this.#before || transaction.worksBegun > worksBegun) outer.hiddenFrom ??= this.#before
         txn.returnTo(outer)
       }
     }

@@ -78,6 +78,9 @@ export class Transaction {
   kept: CatalogView | undefined
   /** A function runs that is not volatile: it plans now, and reads as of its caller's start. */
   readsAsCaller = false
+  /** Calls of functions that are running inside one another now, and how often one has begun asynchronous work. */
+  stretches = 0
+  worksBegun = 0
   /** The oldest snapshot at which one has missed an index in this statement. All keep to it, or they would plan anew by turns. */
   #missedAt: Timestamp | undefined
   #levels: Level[] = []

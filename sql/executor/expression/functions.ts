@@ -205,6 +205,14 @@ export const isRunBySession = ({ oid, body, language }: FunctionRow): boolean =>
   body !== undefined && (oid >= FIRST_USER_OID || language === LANGUAGE.plpgsql)
 export const isBuiltIn = (fn: Oid): boolean => fn < FIRST_USER_OID
 
+/** By their sources: built-in functions that read what the statement does not name. */
+const READING: ReadonlySet<string> = new Set([
+  ...['query_to_xml', 'table_to_xml', 'ts_stat1', 'ts_stat2', 'tsquery_rewrite_query'],
+  ...['crosstab', 'crosstab_hash', 'connectby_text', 'connectby_text_serial'],
+  ...['be_lo_get', 'be_lo_get_fragment', 'be_loread'],
+])
+export const readsTables = (row: FunctionRow | undefined): boolean => READING.has(row?.source ?? '')
+
 export function siteOfCall(catalog: Catalog, e: Call): CallSite {
   const site = callSite(catalog, e.function, e.args, e.type, e.variadic)
   const row = catalog.function(e.function)

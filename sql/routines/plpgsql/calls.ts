@@ -1,14 +1,16 @@
 /** CALL inside a body: what INOUT and OUT parameters give goes into the variables that stand in their places. */
+
 import type { CallStmt, Node } from '@pgsql/types'
 import { bindProcedureCall } from '../../binder/binder.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
+import { callsRoutine } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { RecordValue } from '../../types/value.ts'
 import { assignValue, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
-import { executionOf } from './expressions.ts'
+import { beforeCalls, executionOf } from './expressions.ts'
 import type { Frame, Task } from './machine.ts'
 import { onlyStatement, renew } from './queries.ts'
 import { contextIn, inQuery } from './texts.ts'
@@ -26,6 +28,7 @@ export function compileCall(c: Compiler, { line, query }: StatementOf<'sql'>): v
       const { row, args } = bindProcedureCall(b, node.funccall!)
       const x = { ...executionOf(frame.session), parameters: frame.values }
       const env = compileEnv(frame.session.catalog, 'once')
+      if (callsRoutine(args, frame.session.catalog) !== undefined) beforeCalls(frame)
       const values = args.map((arg) => evaluate(arg, [], x, env))
       const places = placesOf(row, node)
       const targets = places.map((place) => targetOf(c, scope, place, row.name))

@@ -23,7 +23,7 @@ import { jsonCastsBehind } from '../../catalog/types/json-casts.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
 import { constantFold } from '../../executor/expression/evaluate.ts'
-import { isRunBySession } from '../../executor/expression/functions.ts'
+import { isRunBySession, readsTables } from '../../executor/expression/functions.ts'
 import type { Execution } from '../../executor/operator.ts'
 import { parse } from '../../parser/parser.ts'
 import { collationOfColumn } from '../../plan/collation.ts'
@@ -168,7 +168,7 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
       const { type, typmod } = e
       const { watched } = first.variables
       const hasSubquery = some(e, (each) => each.kind === 'subquery')
-      const ready = hasSubquery ? asQuery(frame, first.b, selecting(e), fragment, again) : simple(session, e, frame)
+      const ready = hasSubquery ? asQuery(frame, first.b, selecting(e), fragment, again) : simple(session, e)
       // What depends on a record's fields has to look at them each time.
       const often = watched.length === 0 ? ready.often : undefined
       return { ...ready, generation, watched, type, typmod, often, runs: 0 }
@@ -258,7 +258,7 @@ export function assigned(b: BindContext, e: Expression, { type, typmod }: Wanted
 const isDomain = (b: BindContext, type: Oid): boolean => b.catalog.typeRow(type)?.kind === 'd'
 
 /** A function over the call's values. */
-function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Ready, 'evaluate' | 'often'> {
+function simple(session: Backend, e: Expression): Pick<Ready, 'evaluate' | 'often'> {
   const { catalog, context } = session
   const folded = constantFold(e, catalog, context)
   failEarly(folded, session)
@@ -273,7 +273,7 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
     some(
       folded,
       (node) =>
-        node.kind === 'call' &&
+        'function' in node &&
         (node.function >= FIRST_USER_OID || runsRoutine(catalog, catalog.function(node.function)!)),
     )
   ) {
@@ -281,14 +281,19 @@ function simple(session: Backend, e: Expression, { isVolatile }: Frame): Pick<Re
     let left = OFTEN
     const evaluate: Evaluate = (frame) => {
       if (left > 0 && --left === 0) run = compile('often')
-      // A function that reads tables sees what has been written until now.
-      if (isVolatile) frame.session.transaction.ensure().beginStatement()
+      beforeCalls(frame)
       return afterCalls(frame, run(frame.values))
     }
     return { evaluate, often: undefined }
   }
   const run = compile('once')
   return { evaluate: (frame) => run(frame.values), often: () => compile('often') }
+}
+
+/** A function that reads tables sees what has been written until now. One that has stopped goes on with the snapshot that it had. */
+export function beforeCalls({ isVolatile, calls, session }: Frame): void {
+  if (isVolatile && calls?.running === undefined && calls?.isKnown !== true)
+    session.transaction.ensure().beginStatement()
 }
 
 /** A function may have changed the catalog or the search path: what was prepared before would read a table that is gone. */
@@ -298,7 +303,7 @@ function afterCalls(frame: Frame, value: Value): Value {
 }
 
 const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
-  isRunBySession(row) || row.name === 'set_config' || jsonCastsBehind(catalog, row).length > 0
+  isRunBySession(row) || readsTables(row) || row.name === 'set_config' || jsonCastsBehind(catalog, row).length > 0
 
 /** A part that is constant and fails (1/0) fails when the expression is prepared, as it does while PostgreSQL plans. */
 function failEarly(e: Expression, session: Backend): void {

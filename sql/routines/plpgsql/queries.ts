@@ -7,6 +7,7 @@
  *                    ↑
  *                    └─ others have changed the catalog
  */
+
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
@@ -15,6 +16,7 @@ import { runPlan } from '../../executor/executor.ts'
 import { OwnWork, Pause, type RowBatch } from '../../executor/operator.ts'
 import { Suspend, unlessSuspend } from '../../executor/suspend.ts'
 import { parse } from '../../parser/parser.ts'
+import type { Backend } from '../../session/backend.ts'
 import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import {
@@ -332,7 +334,7 @@ export function* utilityRows(
     const running = keepingScope(session, () =>
       session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
     )
-    const tag = running instanceof Promise ? yield* ownWork(frame, running) : running
+    const tag = running instanceof Promise ? yield* ownWork(session, running) : running
     return { rows, fields, tag }
   } catch (thrown) {
     throw fragment === undefined ? toSqlError(thrown) : inQuery(toSqlError(thrown), fragment)
@@ -350,8 +352,8 @@ export const commandOf = (tag: string): string =>
     .replaceAll(/(?<=[a-z])(?=[A-Z])/g, ' ')
     .toUpperCase()
 
-export function* ownWork<T>(frame: Asking, promise: Promise<T>): Generator<Pause, T, undefined> {
-  for (const steps = waitFor(frame.session, promise); ; ) {
+export function* ownWork<T>(session: Backend, promise: Promise<T>): Generator<Pause, T, undefined> {
+  for (const steps = waitFor(session, promise); ; ) {
     const { value, done } = steps.next()
     if (done) return value
     yield new OwnWork(value.promise)

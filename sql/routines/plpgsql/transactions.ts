@@ -35,7 +35,7 @@ function* holdLoopCursors(frame: Frame): Generator<Pause, void, undefined> {
   for (const portal of session.portals.values()) {
     if (portal.cursor?.isOfLoop !== true || portal.cursor.held) continue
     if (modifies(portal.prepared!.planned.plan)) throw loopWrites()
-    yield* ownWork(frame, holdRows(session, portal, silentSink(session, 'PL/pgSQL')))
+    yield* ownWork(session, holdRows(session, portal, silentSink(session, 'PL/pgSQL')))
   }
 }
 

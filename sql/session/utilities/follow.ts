@@ -7,8 +7,10 @@
  * Whoever follows before the statement runs misses nothing. What is written to its tables counts, and what is defined anew; if it
  * calls a user's function, or a built-in one that reads tables, what is written to any table.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { catalogSpan, databaseSpan, rowKeyPrefix } from '../../../storage/keys/map.ts'
+import { readsTables } from '../../executor/expression/functions.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
 import { callsOne, prepareQuery } from '../statement.ts'
@@ -16,19 +18,13 @@ import { deliver } from './notify.ts'
 import { preparedStatement } from './prepare.ts'
 
 const CHANNEL = 'alopex_follow'
-/** By their sources: built-in functions that read what the statement does not name. */
-const READING: ReadonlySet<string> = new Set([
-  ...['query_to_xml', 'table_to_xml', 'ts_stat1', 'ts_stat2', 'tsquery_rewrite_query'],
-  ...['crosstab', 'crosstab_hash', 'connectby_text', 'connectby_text_serial'],
-  ...['be_lo_get', 'be_lo_get_fragment', 'be_loread'],
-])
 const followed = new WeakMap<Backend, Map<string, () => void>>()
 
 export function follow(session: Backend, name: string): void {
   const statement = preparedStatement(session, name)
   if (!('SelectStmt' in statement.node)) throw sqlError('42809', `prepared statement "${name}" is not a SELECT`)
   const { query, relationsUsed, planned, callsRoutine } = prepareQuery(session, statement, true)
-  const reading = { has: (oid: number) => READING.has(session.catalog.function(oid as Oid)?.source ?? '') }
+  const reading = { has: (oid: number) => readsTables(session.catalog.function(oid as Oid)) }
   stopsOf(session).get(name)?.()
   const prefixes = [
     catalogSpan(session.databaseOid).from,

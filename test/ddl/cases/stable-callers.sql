@@ -35,3 +35,16 @@ create function noted(i int) returns int language sql as $$ insert into log valu
 create function pretending(i int) returns int stable language plpgsql as $$ begin return noted(i); end $$;
 select array_agg(pretending(i) order by i) from z;
 select * from log order by 1;
+-- Nor does it see what a function wrote before or by its DDL, cursors and procedures.
+create function counted() returns int stable language plpgsql as $$ begin return (select count(*) from one); end $$;
+create procedure more() language sql as $$ insert into one values (2); insert into one values (3) $$;
+create function doing(work text) returns int language plpgsql as $$ begin execute work; return counted(); end $$;
+select doing('insert into one values (2); create temp table copied as table one'), counted();
+select doing('call more()'), counted() from generate_series(1, 2);
+select doing('do $x$ begin create temp table first (); call more(); end $x$'), counted();
+select doing($$ insert into log select doing('call more()') * 100 + counted() $$), counted();
+select max(i) from log;
+create function fetching() returns int language plpgsql as $$
+declare c cursor for select counted(); x int;
+begin open c; call more(); fetch c into x; close c; return x; end $$;
+select fetching(), (select count(*) from one where id > -g) from generate_series(1, 3) g;
