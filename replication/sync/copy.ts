@@ -8,8 +8,10 @@
 import {
   byName,
   byStrength,
+  DROPPED,
   GONE,
   type History,
+  KEYED,
   NO_HISTORY,
   nameOf,
   originOf,
@@ -19,6 +21,7 @@ import {
 } from './history.ts'
 import {
   areEqual,
+  elementsOf,
   isDecimal,
   isThere,
   isZero,
@@ -66,13 +69,18 @@ export interface Note {
 }
 
 /**
- * What ALTER TABLE did to a column. Every peer does it for itself, so it is no new write: what was written is said again with the time
+ * What DDL did to a column. Every peer does it for itself, so it is no new write: what was written is said again with the time
  * that it had, and whatever others did to the row meanwhile stays.
  */
 export type Alteration =
   | { readonly kind: 'renamed'; readonly column: string; readonly to: string }
   /** `factor`: by which all values were multiplied; 1 where that is not known. */
   | { readonly kind: 'converted'; readonly column: string; readonly value: string | null; readonly factor: string }
+  /** Its type prints the same value in another way. Of a set, the note before has the row as it was. */
+  | { readonly kind: 'respelled'; readonly column: string; readonly value: string | null }
+  | { readonly kind: 'dropped'; readonly column: string }
+  /** Under the name of one that was dropped. */
+  | { readonly kind: 'added'; readonly column: string; readonly value: string | null }
 
 /** Makes writes of what happened to a row here. `current`: as the table has it; undefined when it is not there. */
 export function record(
@@ -85,7 +93,8 @@ export function record(
   const draft = new Draft(copy, author)
   let from = 0
   for (const [i, { values, alteration }] of notes.entries()) {
-    if (alteration !== undefined) alter(draft, alteration, rulesBefore(notes.slice(i + 1), rules))
+    if (alteration !== undefined)
+      alter(draft, alteration, rulesBefore(notes.slice(i + 1), rules), notes[from - 1]?.values)
     if (values === undefined) continue
     recordRow(draft, notes.slice(from, i + 1), values, rulesBefore(notes.slice(i + 1), rules))
     from = i + 1
@@ -98,6 +107,8 @@ export function record(
     if (deleted === undefined) draft.shown = []
     else draft.overwrite(ROW, GONE, deleted.at)
   }
+  const isInUse = (name: string): boolean => rules.has(name) && draft.shown.some(({ column }) => column === name)
+  draft.remove(draft.writes.filter(({ column }) => column.startsWith(DROPPED) && isInUse(column.slice(DROPPED.length))))
   return draft.copy
 }
 
@@ -112,8 +123,53 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
     return earlier
   }, rules)
 
-/** `rules`: just after it. */
-function alter(draft: Draft, alteration: Alteration, rules: Rules): void {
+/** `rules`: just after it. `before`: the row as it was last noted. */
+function alter(draft: Draft, alteration: Alteration, rules: Rules, before: Values | undefined): void {
+  const { kind, column } = alteration
+  if (kind === 'dropped') markDropped(draft, column)
+  else if (kind === 'added') renew(draft, column, alteration.value)
+  else if (kind !== 'respelled') convert(draft, alteration, rules)
+  else if (rules.get(column) !== 'set' || !respellSet(draft, column, before?.get(column), alteration.value))
+    convert(draft, { ...alteration, kind: 'converted', factor: '1' }, rules)
+}
+
+/**
+ * A drop takes nothing from peers that keep the column. It leaves a mark with the time of the last write that it dropped, which such
+ * a peer removes. Where a mark still stands when the name is used again, the writes up to its time go.
+ */
+function markDropped(draft: Draft, column: string): void {
+  const dropped = draft.shown.filter((write) => write.column === column)
+  if (dropped.length === 0) return
+  const at = dropped.reduce((latest, write) => Math.max(latest, write.at), 0)
+  draft.shown = draft.shown.filter((write) => write.column !== column)
+  draft.add({ column: DROPPED + column, kind: 'value', value: null, at, rank: DEFAULT_RANK })
+}
+
+function renew(draft: Draft, column: string, value: string | null): void {
+  const marks = writesOf(draft.writes, DROPPED + column, 'value')
+  if (marks.length === 0) return
+  const until = Math.max(...marks.map(({ at }) => at))
+  draft.remove([...marks, ...draft.writes.filter((write) => write.column === column && write.at <= until)])
+  draft.add({ column, kind: 'value', value, at: until + 1, rank: DEFAULT_RANK })
+}
+
+/** Says each item again as the element in its place, so that a peer's removal still holds. False: the arrays do not match. */
+function respellSet(draft: Draft, column: string, before: string | null | undefined, after: string | null): boolean {
+  const [from, to] = [elementsOf(before), elementsOf(after)]
+  if (before === after || from === undefined || from.length !== to?.length) return false
+  const spellings = new Map(from.map((element, i) => [element, to[i]!]))
+  const respelled = (item: string): string => spellings.get(item) ?? item
+  const start = elementsOf(winnerOf(draft.shown, column)?.value) ?? []
+  if (start.length > 0) draft.restate(column, column, `{${start.map(respelled).join(',')}}`)
+  // All of them, to keep their order.
+  const items = writesOf(draft.shown, column, 'item').sort(byStrength)
+  draft.remove(items)
+  for (const item of new Map(items.map((each) => [nameOf(originOf(each)), each])).values())
+    draft.add({ ...item, value: respelled(item.value!), restates: originOf(item) })
+  return true
+}
+
+function convert(draft: Draft, alteration: Extract<Alteration, { kind: 'renamed' | 'converted' }>, rules: Rules): void {
   const { column } = alteration
   const shown = valueIn(draft.shown, column)
   if (shown === undefined) return
@@ -168,7 +224,8 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
       if (shown === undefined && value !== null && valueIn(draft.writes, column) === undefined)
         draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
       if (shown === undefined || areEqual(rule, shown, value)) continue
-      // DDL has done it, as by renaming a label of an enum, or a foreign key's action for a peer's change.
+      // DDL has done it without a note, as in earlier releases, or a foreign key's action for a peer's change.
+      if (!isWritten && rule === 'set' && respellSet(draft, column, shown, value)) continue
       if (!isWritten && rule === 'last writer' && draft.shown.every((w) => w.column !== column || w.kind === 'value')) {
         draft.restate(column, column, value)
         continue
@@ -336,5 +393,5 @@ export function targetOf({ history: { writes }, shown }: Copy, rules: Rules): Ta
 /** The copy once the table has its target. */
 export const shownIn = ({ history }: Copy, rules: Rules): Copy => ({
   history,
-  shown: history.writes.filter(({ column }) => column === ROW || rules.has(column)),
+  shown: history.writes.filter(({ column }) => column === ROW || rules.has(column) || column.startsWith(KEYED)),
 })

@@ -14,6 +14,10 @@ import { mergeCounts } from '../crdt/vector-clock.ts'
 export const ROW = ''
 export const THERE = 'there'
 export const GONE = 'gone'
+/** How the columns of marks begin (copy.ts, key-order.ts). A mark's value is NULL, so earlier releases just pass it on. */
+export const DROPPED = '........dropped.'
+export const KEYED = '........key.'
+export const isMark = (column: string): boolean => column.startsWith(DROPPED) || column.startsWith(KEYED)
 
 export interface Write {
   readonly column: string
@@ -31,7 +35,7 @@ export interface Write {
   readonly at: number
   /** Of a reset: which count it has seen. */
   readonly of?: WriteName
-  /** Of a value that DDL has said again: the write that it stands for, and with which it is overwritten. */
+  /** Of a value or an item that DDL has said again: the write that it stands for, and with which it is overwritten. */
   readonly restates?: WriteName
 }
 type WriteName = Pick<Write, 'writer' | 'serial'>

@@ -142,7 +142,8 @@ export function readHistory(json: unknown): History {
     check(isText(column) && Number.isInteger(rank) && Number.isInteger(at) && Math.abs(at) <= TIME_MAX, 'write')
     check(fits(column, kind, value), 'write')
     const of = kind === 'reset' ? { of: named(ofPlace, ofSerial) } : {}
-    const restates = kind === 'value' && ofPlace !== undefined ? { restates: named(ofPlace, ofSerial) } : {}
+    const restates =
+      (kind === 'value' || kind === 'item') && ofPlace !== undefined ? { restates: named(ofPlace, ofSerial) } : {}
     return { column, kind, value, ...named(place, serial), rank, at, ...of, ...restates }
   })
   const isOrdered = writes.every((write, i) => i === 0 || byName(writes[i - 1]!, write) < 0)

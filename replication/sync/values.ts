@@ -2,7 +2,7 @@
  * What a row's writes come to. A column is its strongest value; a counter adds what each writer has counted since the last reset;
  * a set has the items that anybody added and nobody who saw that has removed, in the order in which they came.
  */
-import { byStrength, ROW, THERE, type Write } from './history.ts'
+import { byStrength, isMark, ROW, THERE, type Write } from './history.ts'
 
 export type Rule = 'last writer' | 'counter' | 'set'
 export type Values = ReadonlyMap<string, string | null>
@@ -17,7 +17,7 @@ export const isThere = (writes: readonly Write[]): boolean => winnerOf(writes, R
 
 /** Of every column that was ever written, also in a deleted row. */
 export function valuesOf(writes: readonly Write[]): Values {
-  const columns = new Set(writes.map(({ column }) => column))
+  const columns = new Set(writes.map(({ column }) => column).filter((column) => !isMark(column)))
   columns.delete(ROW)
   return new Map([...columns].sort().map((column) => [column, valueIn(writes, column) ?? null]))
 }
@@ -54,17 +54,22 @@ export function areEqual(rule: Rule, a: string | null | undefined, b: string | n
   return first !== undefined && first.size === second?.size && [...first].every((item) => second.has(item))
 }
 
-/** An array's elements as it prints them, quotes and all; undefined unless it is a plain list. */
 export function itemsOf(text: string | null | undefined): Set<string> | undefined {
+  const elements = elementsOf(text)
+  return elements && new Set(elements)
+}
+
+/** An array's elements as it prints them, quotes and all; undefined unless it is a plain list. */
+export function elementsOf(text: string | null | undefined): string[] | undefined {
   if (typeof text !== 'string' || !text.startsWith('{') || text.startsWith('{{')) return undefined
-  const items = new Set<string>()
+  const items: string[] = []
   let isQuoted = false
   for (let from = 1, at = 1; at < text.length; at++) {
     const letter = text[at]
     if (letter === '\\') at++
     else if (letter === '"') isQuoted = !isQuoted
     else if (!isQuoted && (letter === ',' || at === text.length - 1)) {
-      if (at > from) items.add(text.slice(from, at))
+      if (at > from) items.push(text.slice(from, at))
       from = at + 1
     }
   }

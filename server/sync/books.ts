@@ -50,9 +50,15 @@ export const readCopies = (step: Step, names: readonly RowName[]) =>
 export function noteOf({ operation, columns, found, at }: StoredNote): Note {
   if (operation !== 'check' || columns === null)
     return { operation, at, columns: columns ?? [], ...(found !== null && { values: new Map(Object.entries(found)) }) }
-  const [kind, column, detail, value = null] = columns as [string, string, string, (string | null)?]
+  const [kind, column, detail, value = null] = columns as [Alteration['kind'], string, string, (string | null)?]
   const alteration: Alteration =
-    kind === 'renamed' ? { kind, column, to: detail } : { kind: 'converted', column, factor: detail, value }
+    kind === 'renamed'
+      ? { kind, column, to: detail }
+      : kind === 'converted'
+        ? { kind, column, factor: detail, value }
+        : kind === 'dropped'
+          ? { kind, column }
+          : { kind, column, value }
   return { operation, at, alteration }
 }
 

@@ -10,6 +10,7 @@ import { conflictsOf, decide } from '../../replication/sync/conflicts.ts'
 import { type Author, NO_COPY, type Note, record, shownIn, targetOf } from '../../replication/sync/copy.ts'
 import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
+import { hasOtherKeyOrder, withKeyOrder } from '../../replication/sync/key-order.ts'
 import { printHistory, readHistory } from '../../replication/sync/message.ts'
 import { joinCopies } from '../../replication/sync/spellings.ts'
 import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
@@ -112,7 +113,8 @@ export class SyncedRow {
     this.#notes = notes.map(noteOf)
     this.#isRead = true
     this.current = current
-    this.#copy = record(this.#copy, this.#notes, current, table.rules, this.#author)
+    const recorded = record(this.#copy, this.#notes, current, table.rules, this.#author)
+    this.#copy = withKeyOrder(recorded, this.#copy, table.key, this.#author)
   }
 
   merge(history: History, source: string): void {
@@ -149,6 +151,13 @@ export class SyncedRow {
       return
     }
     const { values, disputed } = targetOf(this.#copy, table.rules)
+    if (values !== undefined && hasOtherKeyOrder(this.#copy, table.key)) {
+      this.problem = new SyncError(
+        '42P10',
+        `the key of table ${table.name} is (${table.key.join(', ')}) here, and the row has it in another order`,
+      )
+      return
+    }
     if (disputed !== undefined) {
       this.problem = new SyncError(
         '42804',

@@ -31,6 +31,17 @@ const FORM = `CASE WHEN a.atttypid < ${FIRST_USER_OID} THEN ${formOf('a.atttypid
     SELECT typbasetype, typtypmod, depth + 1 FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'd')
   SELECT ${formOf('type', 'typmod')} FROM bases ORDER BY depth DESC LIMIT 1) END`
 
+/** Of the column `a`: the labels and attributes in its type, by which its values print; NULL where there are none. */
+const SPELLING = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (
+  WITH RECURSIVE parts (type) AS (SELECT a.atttypid UNION
+    SELECT unnest((SELECT ARRAY[typelem, typbasetype] || ARRAY(SELECT atttypid FROM pg_attribute WHERE attrelid = typrelid AND attnum > 0)
+      || ARRAY(SELECT rngsubtype FROM pg_range WHERE type IN (rngtypid, rngmultitypid)) FROM pg_type WHERE oid = type))
+    FROM parts WHERE type >= ${FIRST_USER_OID})
+  SELECT md5(string_agg(word, ',' ORDER BY type, word)) FROM parts, unnest(
+    ARRAY(SELECT concat(oid, ' ', enumlabel) FROM pg_enum WHERE enumtypid = type) || ARRAY(SELECT attnum::text FROM pg_attribute
+      WHERE attrelid = (SELECT typrelid FROM pg_type WHERE oid = type) AND attnum > 0 AND NOT attisdropped)) AS word
+  WHERE type >= ${FIRST_USER_OID}) END`
+
 interface Described {
   readonly relation: string
   readonly trigger: number
@@ -63,9 +74,9 @@ const TABLES = `
   WHERE t.tgname = $1 AND t.tgfoid = 'alopex_sync.note()'::regprocedure
   GROUP BY 1, 2, 3`
 
-/** SQL for the name and storage of a trigger's table, and the names of its columns. */
+/** SQL for the name and storage of a trigger's table, and the names and spellings of its columns. */
 const LAYOUT = `concat_ws(' ', tgrelid::regclass, pg_relation_filenode(tgrelid),
-  ARRAY(SELECT attname FROM pg_attribute WHERE attrelid = tgrelid AND attnum > 0 ORDER BY attnum))`
+  ARRAY(SELECT concat(attname, ${SPELLING}) FROM pg_attribute a WHERE attrelid = tgrelid AND attnum > 0 ORDER BY attnum))`
 /** Of all tables that sync, by their triggers. */
 export const LAYOUTS = `SELECT coalesce(json_object_agg(oid, ${LAYOUT}), '{}') AS layouts
   FROM pg_trigger WHERE tgname = '${SYNC_TRIGGER}'`
@@ -86,6 +97,7 @@ export async function readTables(work: Work): Promise<ReadonlyMap<string, Table>
 export class Table {
   readonly name: string
   readonly trigger: number
+  readonly key: readonly string[]
   readonly rules: Rules
   readonly rank: number
   /** Columns that stay here, and those of peers that are not wanted. */
@@ -99,7 +111,6 @@ export class Table {
   readonly #work: Work
   readonly #sql: Runner
   readonly #relation: string
-  readonly #key: readonly string[]
   /** All that can be written, but the key's. */
   readonly #columns: readonly string[]
   /** The key as the triggers print it. */
@@ -119,7 +130,7 @@ export class Table {
     this.#work = work
     this.#sql = work.sql
     this.#relation = relation
-    this.#key = key
+    this.key = key
     this.#mayHoldNames = mayHoldNames
     this.#columns = columns.filter((column) => !key.includes(column))
     this.name = name!
@@ -130,8 +141,9 @@ export class Table {
     this.referenced = referenced
     const formIn = (column: string): Form => forms[columns.indexOf(column)]!
     this.padded = this.#columns.filter((column) => formIn(column) === 'padded')
-    // With those, rows that an earlier release has recorded without their blanks are looked at again.
-    this.shape = JSON.stringify([trigger, json, columns, types, ...this.padded])
+    const spelled = this.#columns.filter((column) => formIn(column) === 'output')
+    // With those, rows that an earlier release has recorded without their blanks, or before ALTER TYPE, are looked at again.
+    this.shape = JSON.stringify([trigger, json, columns, types, ...this.padded, ...spelled])
     const textOf = (column: string): string =>
       formIn(column) === 'cast' ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
     const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
@@ -162,7 +174,7 @@ export class Table {
   /** All three give the row as it was stored. */
   async insert(key: string, values: Values): Promise<Values> {
     const [columns, given] = this.#own(values)
-    const names = [...this.#key, ...columns].map(quoted)
+    const names = [...this.key, ...columns].map(quoted)
     const text = `INSERT INTO ${this.#relation} (${names.join(', ')}) OVERRIDING SYSTEM VALUE
       VALUES (${names.map((_, i) => `$${i + 1}`).join(', ')}) RETURNING ${this.#texts}`
     return await this.#write('+', key, text, given)
@@ -177,11 +189,11 @@ export class Table {
     const [columns, given] = this.#own(values)
     const [before, after] = [this.#parts(held), this.#parts(key)]
     const differs = (_: string, i: number): boolean => before[i] !== after[i]
-    return await this.#update(key, [...this.#key.filter(differs), ...columns], [...after.filter(differs), ...given])
+    return await this.#update(key, [...this.key.filter(differs), ...columns], [...after.filter(differs), ...given])
   }
 
   async #update(key: string, columns: readonly string[], given: readonly (string | null)[]): Promise<Values> {
-    const changes = columns.map((column, i) => `${quoted(column)} = $${this.#key.length + i + 1}`).join(', ')
+    const changes = columns.map((column, i) => `${quoted(column)} = $${this.key.length + i + 1}`).join(', ')
     const text = `UPDATE ONLY ${this.#relation} SET ${changes} WHERE ${this.#where} RETURNING ${this.#texts}`
     return await this.#write('+', key, text, given)
   }
@@ -223,8 +235,8 @@ export class Table {
 
   #parts(key: string): string[] {
     const parts = JSON.parse(key) as string[]
-    if (parts.length !== this.#key.length)
-      throw new SyncError('22000', `the key of table ${this.name} is (${this.#key.join(', ')}) here`)
+    if (parts.length !== this.key.length)
+      throw new SyncError('22000', `the key of table ${this.name} is (${this.key.join(', ')}) here`)
     return parts
   }
 }

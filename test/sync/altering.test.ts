@@ -214,3 +214,158 @@ test.each(['ALTER TABLE t ALTER v TYPE bigint', 'ALTER TABLE t RENAME v TO x'])(
     expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([['20', '0']])
   },
 )
+
+async function onAll(nodes: readonly Node[], text: string): Promise<void> {
+  for (const node of nodes) await node.sql(text)
+}
+
+const ENUM = `CREATE TYPE e AS ENUM ('open', 'done', 'late')`
+const RENAME = `ALTER TYPE e RENAME VALUE 'open' TO 'to do'`
+
+test.each([
+  [RENAME, ENUM, 'e', 'open', 'done'],
+  [RENAME, `${ENUM}; CREATE DOMAIN d AS e; CREATE TYPE c AS (l d[])`, 'c', '({open})', '({done})'],
+  ['ALTER TYPE c ADD ATTRIBUTE q int', 'CREATE TYPE c AS (p int)', 'c', '(1)', '(2)'],
+  ['ALTER TABLE c DROP p, ADD r int', 'CREATE TABLE c (p int, q int)', 'c', '(1,1)', '(2,2)'],
+  ['DROP TYPE e CASCADE', `${ENUM}; CREATE TYPE c AS (p e, q int)`, 'c', '(open,1)', '(open,2)'],
+])('%s is no write, after %s', async (change, types, type, first, second) => {
+  const [a, b] =
+    await pair(`${types}; CREATE TABLE known AS SELECT '${first}'::${type} AS one, '${second}'::${type} AS two;
+    CREATE TABLE t (id int PRIMARY KEY, v ${type}, s ${type}[], x int) WITH (alopex.sync = on, alopex.sync_sets = s)`)
+  await a.sql('INSERT INTO t SELECT i, one, ARRAY[one], 0 FROM known, generate_series(1, 4) i')
+  await inSync(a)
+  const write = async (id: number): Promise<void> => {
+    await a.sql(`UPDATE t SET v = two, s = '{}' FROM known WHERE id = ${id}`)
+    await b.sql(`UPDATE t SET x = 1, s = two || s FROM known WHERE id = ${id}`)
+  }
+  await write(1)
+  await a.sql('DELETE FROM t WHERE id = 4')
+  for (const node of [a, b]) expect(await warningsOf(node, change)).toContainEqual(expect.stringContaining('"t" syncs'))
+  await write(2)
+  await inSync(a)
+  await write(3)
+  await inSync(a)
+  const rows = await agreed([a, b], 'SELECT id, v = two AS v, s = ARRAY[two] AS s, x FROM t, known ORDER BY id')
+  expect(rows).toEqual([1, 2, 3].map((id) => [id, true, true, 1]))
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test.each(['late', 'by an earlier release', 'during a step'])('a label is renamed %s', async (how) => {
+  const [a, b] = await pair(`${ENUM};
+    CREATE TABLE t (id int PRIMARY KEY, v e, s e[], x int) WITH (alopex.sync = on, alopex.sync_sets = s)`)
+  await a.sql(`INSERT INTO t SELECT i, 'open', '{open,late}', 0 FROM generate_series(1, 3) i`)
+  await inSync(a)
+  await a.sql(
+    `${RENAME}; UPDATE t SET v = 'done', s = '{late}' WHERE id = 1; UPDATE t SET id = 4, s = NULL WHERE id = 3`,
+  )
+  if (how === 'late') expect((await a.wait()).error().code).toBe('unapplied')
+  if (how === 'by an earlier release') {
+    await b.sql(`${RENAME}; DELETE FROM alopex_sync.outbox WHERE operation = 'check';
+      UPDATE alopex_sync.tables SET shape = replace(shape, ',"v","s"]', ']')`)
+    await ok(b.tick())
+  }
+  await b.sql('UPDATE t SET x = 1 WHERE id < 3')
+  if (how === 'late') await b.sql(RENAME)
+  if (how === 'during a step') {
+    const { tables } = Step.prototype
+    const spy = vi.spyOn(Step.prototype, 'tables').mockImplementationOnce(tables)
+    onTestFinished(() => spy.mockRestore())
+    spy.mockImplementationOnce(async function (this: Step) {
+      await b.sql(RENAME)
+      return await tables.call(this)
+    })
+    await ok(b.tick())
+  }
+  await inSync(b)
+  expect(await rowsOf([a, b])).toBe('(1,done,{late},1) (2,"to do","{""to do"",late}",1) (4,"to do",,0)')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test('a label in a key keeps its name', async () => {
+  const [a, b] = await pair(`${ENUM}; CREATE TABLE t (id e PRIMARY KEY) WITH (alopex.sync = on)`)
+  for (const text of [`INSERT INTO t VALUES ('open')`, `UPDATE t SET id = 'done'`]) {
+    await a.sql(text)
+    await expect(a.sql(RENAME)).rejects.toMatchObject({ code: '0A000' })
+    await inSync(a)
+  }
+  await onAll([a, b], RENAME)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(done)')
+})
+
+const DROP = 'ALTER TABLE t DROP v, DROP n, DROP s'
+const ADD = 'ALTER TABLE t ADD v text, ADD n int DEFAULT 5, ADD s int[]'
+
+async function filledPair(): Promise<[Node, Node]> {
+  const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, v text, n int, s int[])
+    WITH (alopex.sync = on, alopex.sync_counters = n, alopex.sync_sets = s)`)
+  await a.sql(`INSERT INTO t SELECT i, 'old', 10, '{1}' FROM generate_series(1, 2) i`)
+  await inSync(a)
+  return [a, b]
+}
+
+test.each([[[]], [[2]], [[1, 2, 3]]])(
+  'a dropped column does not come back, with syncs at %j',
+  async (syncs: number[]) => {
+    const [a, b] = await filledPair()
+    const steps = [
+      [b, `UPDATE t SET v = 'older', n = n + 1`],
+      [a, DROP],
+      [b, DROP],
+      [a, `${ADD}; UPDATE t SET v = 'new', n = n + 1 WHERE id = 1`],
+      [b, `${ADD}; UPDATE t SET s = '{2}' WHERE id = 1`],
+    ] as const
+    for (const [i, [node, text]] of steps.entries()) {
+      await node.sql(text)
+      if (syncs.includes(i)) await node.wait()
+    }
+    await inSync(a)
+    expect(await rowsOf([a, b])).toBe('(1,new,6,{2}) (2,,5,)')
+    expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+  },
+)
+
+test('nor in a column that is renamed to its name', async () => {
+  const [a, b] = await filledPair()
+  await onAll([a, b], `${DROP}, ADD w text`)
+  await a.sql(`UPDATE t SET w = 'new' WHERE id = 1`)
+  await a.wait()
+  await onAll([a, b], `ALTER TABLE t RENAME w TO v; ALTER TABLE t ADD n int, ADD s int[]`)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,new,,) (2,,,)')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test('who syncs between dropping and adding gets what a peer has; either way it is told', async () => {
+  const [a, b] = await filledPair()
+  const again = async (): Promise<string> => {
+    await b.sql(DROP)
+    await b.wait()
+    expect(await warningsOf(b, ADD)).toContainEqual(expect.stringContaining('"v" gets the values'))
+    await inSync(b)
+    return await rowsOf([a, b])
+  }
+  expect(await again()).toBe('(1,old,10,{1}) (2,old,10,{1})')
+  expect(await warningsOf(a, `${DROP}; ${ADD}`)).toContainEqual(expect.stringContaining('"v" held is discarded'))
+  await a.sql(`UPDATE t SET v = 'new' WHERE id = 1`)
+  await inSync(a)
+  expect(await again()).toBe('(1,new,5,) (2,,5,)')
+})
+
+test('a key is not read in another order', async () => {
+  const schema = (key: string) => `CREATE TABLE t (id int, k int, PRIMARY KEY (${key})) WITH (alopex.sync = on)`
+  const rekey = (key: string) => `ALTER TABLE t RESET (alopex.sync);
+    ALTER TABLE t DROP CONSTRAINT t_pkey, ADD PRIMARY KEY (${key}); ALTER TABLE t SET (alopex.sync = on)`
+  const [a, b] = await pair(schema('id, k'), schema('k, id'))
+  await a.sql('INSERT INTO t VALUES (1, 2), (3, 4)')
+  await a.wait()
+  await ok(b.retryFailed())
+  expect(await ok(b.deadLetters())).toMatchObject([{ code: '42P10' }, { code: '42P10' }])
+  expect(await rowsOf([b])).toBe('')
+  expect(await warningsOf(b, rekey('id, k'))).toEqual([])
+  await inSync(b)
+  for (const node of [a, b])
+    expect(await warningsOf(node, rekey('k, id'))).toEqual([expect.stringContaining('other keys')])
+  expect((await a.wait()).error().code).toBe('unapplied')
+  expect(await rowsOf([a, b])).toBe('(1,2) (3,4)')
+})

@@ -47,6 +47,8 @@ import { findStatistics, statisticsOf, withoutStatistics } from '../statistics.t
 import { requireNotInUse, requireNotWritten } from '../tables/in-use.ts'
 import { tableOfPolicy, withoutPolicy } from '../tables/policies.ts'
 import { removeSequenceState, removeStorage, reorderTable } from '../tables/storage.ts'
+import { noteDropping, noteUnseen } from '../tables/sync-columns.ts'
+import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
 import { withoutTrigger } from '../tables/triggers.ts'
 import { namedCast, requireCast } from '../types/casts.ts'
 import { typesIn } from '../types/kept-values.ts'
@@ -102,6 +104,7 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
     }
     if (!quiet) reportDrop(ddl, list, targets, cascade)
     noteDropped(ddl, list)
+    const reshaped = await tellSync(ddl, list)
     const mark = ddl.editor.mark()
     const rewritten = new Map<Oid, RelationRow>()
     // Rows are moved while the types of the columns that go are still there to read them with.
@@ -117,8 +120,22 @@ async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boo
     }
     await followRowShapes(ddl, mark)
     for (const { address } of list.filter(isType)) remove(ddl, graph, address, rewritten)
+    await noteRespelled(ddl, reshaped)
     return
   }
+}
+
+/** Of the columns that are about to go. Gives the row types that lose one. */
+async function tellSync(ddl: Ddl, list: readonly DropItem[]): Promise<Oid[]> {
+  const columns = list.flatMap(({ address: { classOid, object, sub } }) => {
+    const table = classOid === CLASS.relation && sub > 0 ? ddl.editor.relation(object) : undefined
+    return table === undefined ? [] : [{ table, number: sub }]
+  })
+  const types = columns.map(({ table }) => table.rowType)
+  await beforeRespelling(ddl, types)
+  await noteUnseen(ddl, new Set(columns.map(({ table }) => table.oid)))
+  for (const { table, number } of columns) await noteDropping(ddl, table, number)
+  return types
 }
 
 /** Composite types and tables whose rows the columns that go hold. */

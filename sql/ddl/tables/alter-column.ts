@@ -39,6 +39,8 @@ import { keyOperators, usedColumns } from './constraints.ts'
 import { exclusionOperator } from './exclusion.ts'
 import { inChild } from './inherit.ts'
 import { refillIndexes, reorderTable, rewriteTable } from './storage.ts'
+import { noteNewColumn } from './sync-columns.ts'
+import { beforeRespelling, noteRespelled } from './sync-types.ts'
 import { validateCheck, validateForeignKey, validateNotNull } from './validate.ts'
 
 // ── ADD COLUMN ─────────────────────────────────────────────────────────────────────────────────────────────────
@@ -98,9 +100,11 @@ async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
 
 /** The column with its value in the rows that are there. */
 async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<void> {
+  await beforeRespelling(ddl, [table.rowType])
   const mark = ddl.editor.mark()
   let row = update(ddl, { ...table, columns: [...table.columns, { ...draft.row, notNull: false }] })
   await followRowShapes(ddl, mark)
+  await noteRespelled(ddl, [table.rowType])
   const column = await finishColumn(ddl, row, draft)
   row = update(ddl, withColumn(current(ddl, table.oid), { ...column, notNull: false }))
   if (table.kind === 'c') return
@@ -126,6 +130,7 @@ async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Prom
       withColumn(current(ddl, table.oid), { ...findColumn(current(ddl, table.oid), column.name)!, notNull: true }),
     )
   }
+  await noteNewColumn(ddl, row, column)
 }
 
 const bound = (ddl: Ddl, e: Expression): ((row: Row, x: Execution) => Value) =>

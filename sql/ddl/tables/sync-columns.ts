@@ -1,25 +1,40 @@
 /**
- * No trigger fires when a column is renamed or gets another type, so the statement tells the outbox itself, by entries `check`:
+ * No trigger fires when a column is renamed, dropped, added or gets another type, so the statement tells the outbox, by entries `check`:
  *
  *     rows with changes that no tick has seen, as they are ─▶ the statement ─▶ for each row, in `columns`:
- *                                                                              {renamed, from, to} or {converted, column, factor, value}
+ *                                                                              {renamed, from, to}, {dropped, column}, or
+ *                                                                              {converted | respelled | added, column, factor, value}
  *
  * A tick can then tell what the program wrote from what the statement made of it (replication/sync/copy.ts).
  */
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { namesOf } from '../../binder/binder.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { current, type Ddl, warning } from '../context.ts'
 import { fullName } from '../query.ts'
 import { argumentsOf, declarationOf, keyText, noteRows, runAsSync, textArray, valueText } from './sync.ts'
 
 const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
+/** As in replication/sync/history.ts. */
+const DROPPED = '........dropped.'
+
+/** A cascade may have taken its key. */
+export const isSyncing = (table: RelationRow): boolean =>
+  argumentsOf(table)
+    ?.slice(2)
+    .every((name) => table.columns.some((each) => each.name === name && !each.dropped)) === true
+
+/** Of a table that syncs; the key's too. */
+export const sentColumns = (table: RelationRow): ColumnRow[] =>
+  table.columns.filter(
+    (each) => !each.dropped && each.generated === undefined && !declarationOf(table)!.except.includes(each.name),
+  )
 
 /** Before the statement. Gives those of the tables that sync. */
 export async function noteUnseen(ddl: Ddl, family: Iterable<Oid>): Promise<readonly RelationRow[]> {
-  const tables = Array.from(family, (oid) => current(ddl, oid)).filter((table) => argumentsOf(table) !== undefined)
+  const tables = Array.from(family, (oid) => current(ddl, oid)).filter(isSyncing)
   for (const table of tables) {
     const [name, , ...key] = argumentsOf(table)!
     const unseen = `SELECT o.key FROM alopex_sync.outbox o WHERE o.table_name = ${quoteLiteral(name!)} AND o.stage = 'new'`
@@ -28,12 +43,52 @@ export async function noteUnseen(ddl: Ddl, family: Iterable<Oid>): Promise<reado
   return tables
 }
 
-/** Deleted rows too: they may come back. */
 export async function noteRenamed(ddl: Ddl, table: RelationRow, from: string, to: string): Promise<void> {
+  await noteAdded(ddl, table, to, 'NULL::text')
+  await noteKnown(ddl, table, ['renamed', from, to])
+}
+
+/** After noteUnseen, before the column goes. */
+export async function noteDropping(ddl: Ddl, table: RelationRow, number: number): Promise<void> {
+  const column = isSyncing(table) ? sentColumns(table).find((each) => each.number === number) : undefined
+  if (column !== undefined) await noteKnown(ddl, table, ['dropped', column.name])
+}
+
+/** Once it has its values. */
+export async function noteNewColumn(ddl: Ddl, table: RelationRow, column: ColumnRow): Promise<void> {
+  if (isSyncing(table) && column.generated === undefined)
+    await noteAdded(ddl, table, column.name, valueText(ddl, column))
+}
+
+/** For the rows in which a column of that name was dropped. `value` is SQL. */
+async function noteAdded(ddl: Ddl, table: RelationRow, column: string, value: string): Promise<void> {
+  const [name, , ...key] = argumentsOf(table)!
+  const ofTable = `table_name = ${quoteLiteral(name!)}`
+  const written = (of: string): string =>
+    `SELECT key FROM alopex_sync.rows WHERE ${ofTable} AND strpos(history, ${quoteLiteral(`[${JSON.stringify(of)},"`)}) > 0`
+  const marked = `${written(DROPPED + column)} UNION SELECT key FROM alopex_sync.outbox
+    WHERE ${ofTable} AND operation = 'check' AND columns = ${textArray(['dropped', column].map(quoteLiteral))}`
+  const block = `#variable_conflict use_column
+    BEGIN
+    IF EXISTS (${marked}) THEN
+      ${NOTE} SELECT ${quoteLiteral(name!)}, key, 'check', ${textArray(["'added'", quoteLiteral(column), "'1'", 'value'])}
+        FROM (${marked}) AS keys LEFT JOIN (SELECT ${keyText(key)}, ${value} FROM ONLY ${fullName(ddl, table)}) AS held (key, value) USING (key);
+      RAISE WARNING '"%" syncs: what the dropped column "%" held is discarded on all peers', ${quoteLiteral(table.name)}, ${quoteLiteral(column)}
+        USING DETAIL = 'That includes what it had got from peers that have the new column already.',
+          HINT = 'To keep what peers have, sync between dropping the column and adding it.';
+    ELSIF ${table.columns.some(({ dropped }) => dropped)} AND EXISTS (${written(column)}) THEN
+      RAISE WARNING '"%" syncs: "%" gets the values that were written under that name', ${quoteLiteral(table.name)}, ${quoteLiteral(column)}
+        USING HINT = 'If they are those of a dropped column, clear them by UPDATE after the next tick.';
+    END IF; END`
+  await runAsSync(ddl, `DO ${quoteLiteral(block)}`)
+}
+
+/** Deleted rows too: they may come back. */
+async function noteKnown(ddl: Ddl, table: RelationRow, told: readonly string[]): Promise<void> {
   const name = quoteLiteral(argumentsOf(table)![0]!)
   await runAsSync(
     ddl,
-    `${NOTE} SELECT ${name}, key, 'check', ${textArray(['renamed', from, to].map(quoteLiteral))} FROM (
+    `${NOTE} SELECT ${name}, key, 'check', ${textArray(told.map(quoteLiteral))} FROM (
       SELECT key FROM alopex_sync.rows WHERE table_name = ${name}
       UNION SELECT key FROM alopex_sync.outbox WHERE table_name = ${name} AND stage = 'new') AS keys`,
   )
@@ -43,7 +98,7 @@ export async function noteRenamed(ddl: Ddl, table: RelationRow, from: string, to
 export async function noteConverted(ddl: Ddl, before: RelationRow, commands: readonly AlterTableCmd[]): Promise<void> {
   const table = current(ddl, before.oid)
   if (table.storageId === before.storageId) return
-  const [name, , ...key] = argumentsOf(table)!
+  const key = argumentsOf(table)!.slice(2)
   const { counters, except } = declarationOf(table)!
   for (const command of commands) {
     const column = command.name!
@@ -52,12 +107,7 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
     const factor = using === undefined ? '1' : factorOf(using, column)
     if (key.includes(column) && factor !== '1') await requireKnownKeys(ddl, table)
     if ([...key, ...except].includes(column)) continue
-    const value = valueText(ddl, table.columns.find((each) => each.name === column && !each.dropped)!)
-    const told = ["'converted'", quoteLiteral(column), `trim_scale(${factor ?? 1})::text`, value]
-    await runAsSync(
-      ddl,
-      `${NOTE} SELECT ${quoteLiteral(name!)}, ${keyText(key)}, 'check', ${textArray(told)} FROM ONLY ${fullName(ddl, table)}`,
-    )
+    await noteValues(ddl, table, 'converted', column, factor)
     if (factor === '1') continue
     const losesCounts = factor === undefined && counters.includes(column)
     warning(
@@ -70,6 +120,22 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
       },
     )
   }
+}
+
+export async function noteValues(
+  ddl: Ddl,
+  table: RelationRow,
+  kind: 'converted' | 'respelled',
+  column: string,
+  factor = '1',
+): Promise<void> {
+  const [name, , ...key] = argumentsOf(table)!
+  const value = valueText(ddl, table.columns.find((each) => each.name === column && !each.dropped)!)
+  const told = [quoteLiteral(kind), quoteLiteral(column), `trim_scale(${factor})::text`, value]
+  await runAsSync(
+    ddl,
+    `${NOTE} SELECT ${quoteLiteral(name!)}, ${keyText(key)}, 'check', ${textArray(told)} FROM ONLY ${fullName(ddl, table)}`,
+  )
 }
 
 /** A row with a new key would be another one to peers, and come back under its old key too. */

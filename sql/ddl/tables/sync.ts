@@ -83,10 +83,27 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
   await run(ddl, syncTriggers(target, args.map(quoteLiteral).join(', ')))
   if (before === undefined || after.counters.some((column) => !before.counters.includes(column)))
     await run(ddl, noteRows(ddl, current(ddl, oid), 'found'))
+  if (before === undefined) await warnOfOtherKeys(ddl, current(ddl, oid))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
     warning(ddl, '01000', `peers will give the same "${key[0]!.name}" to different rows of "${table.name}"`, {
       hint: 'Rows with one key are merged. Use uuid keys, or give each peer a range of the sequence.',
     })
+}
+
+/** Rows are missing and others are new since it last synced: its key may have been changed meanwhile. */
+async function warnOfOtherKeys(ddl: Ddl, table: RelationRow): Promise<void> {
+  const [name, , ...key] = argumentsOf(table)!
+  const held = `SELECT ${keyText(key)} FROM ONLY ${fullName(ddl, table)}`
+  const known = `SELECT key FROM alopex_sync.rows WHERE table_name = ${quoteLiteral(name!)}
+    AND strpos(history, '["","value","there"') > 0`
+  const block = `#variable_conflict use_column
+    BEGIN
+    IF NOT EXISTS (${known}) THEN RETURN; END IF;
+    IF EXISTS (${known} EXCEPT ${held}) AND EXISTS (${held} EXCEPT ${known}) THEN
+      RAISE WARNING '"%" has synced with other keys before: those rows come back', ${quoteLiteral(table.name)}
+        USING HINT = 'If its primary key has changed, let it begin to sync under another name.';
+    END IF; END`
+  await run(ddl, `DO ${quoteLiteral(block)}`)
 }
 
 /** Peers know rows by their keys and columns by their names. `before`: the table as it was before the statement. */

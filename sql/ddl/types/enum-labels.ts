@@ -20,6 +20,7 @@ import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { committedCatalog } from '../drop/dependency-locks.ts'
 import { followedInTexts } from '../kept-texts.ts'
+import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
 import { HOLDERS, inBound, inTree, inValue, type Remaking, remakeAll, typesIn } from './kept-values.ts'
 import { refillStale, spelledBy } from './stale-indexes.ts'
 
@@ -35,6 +36,7 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
   if (label === undefined) throw sqlError('22023', `"${from}" is not an existing enum label`)
   if (labels.some((each) => each.label === to)) throw sqlError('42710', `enum label "${to}" already exists`)
   await lockLabel(ddl, label.oid, 'exclusive')
+  await beforeRespelling(ddl, [type.oid], from)
   ddl.editor.rebase()
   requireUnchanged(ddl, type)
   const renaming = ofLabels(ddl, (of, text) => (of === type.oid && text === from ? to : text))
@@ -48,6 +50,7 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
   await followedInTexts(ddl, change, (of, value) => inValue(renaming, of, value))
   const holdsIt = (of: Oid): boolean => typesIn(ddl.editor, of).some(({ oid }) => oid === type.oid)
   await refillStale(ddl, (index) => spelledBy(ddl, index).some(holdsIt))
+  await noteRespelled(ddl, [type.oid])
 }
 
 /** Shares the locks of the labels in what has changed since `mark`. `before`: the committed catalog that the statement began with. */
