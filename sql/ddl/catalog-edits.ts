@@ -22,7 +22,7 @@ import { eachRow, firstRow, fullName, ownQuery, quoted } from './query.ts'
 import { sequenceOptions } from './sequence-options.ts'
 import { nextvalOf } from './tables/columns.ts'
 import { requireNotInUse } from './tables/in-use.ts'
-import { changeLabel } from './types/enum-labels.ts'
+import { changeLabel } from './types/label-rename.ts'
 
 interface Editing {
   /** Columns that tell which object a row stands for; a new value follows them, as this type. */

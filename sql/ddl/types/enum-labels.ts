@@ -19,39 +19,13 @@ import type { CatalogView } from '../../catalog/store/view.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { committedCatalog } from '../drop/dependency-locks.ts'
-import { followedInTexts } from '../kept-texts.ts'
-import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
-import { HOLDERS, inBound, inTree, inValue, type Remaking, remakeAll, typesIn } from './kept-values.ts'
-import { refillStale, spelledBy } from './stale-indexes.ts'
+import { HOLDERS, inBound, inTree, type Remaking, typesIn } from './kept-values.ts'
 
 /** `label` is asked of every label that is found. */
-const ofLabels = (ddl: Ddl, label: (type: Oid, text: string) => string): Remaking => ({
+export const ofLabels = (ddl: Ddl, label: (type: Oid, text: string) => string): Remaking => ({
   ddl,
   value: (type, value) => (type.kind === 'e' ? label(type.oid, value as string) : value),
 })
-
-export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: string): Promise<void> {
-  const labels = type.enumLabels ?? []
-  const label = labels.find((each) => each.label === from)
-  if (label === undefined) throw sqlError('22023', `"${from}" is not an existing enum label`)
-  if (labels.some((each) => each.label === to)) throw sqlError('42710', `enum label "${to}" already exists`)
-  await lockLabel(ddl, label.oid, 'exclusive')
-  await beforeRespelling(ddl, [type.oid], from)
-  ddl.editor.rebase()
-  requireUnchanged(ddl, type)
-  const renaming = ofLabels(ddl, (of, text) => (of === type.oid && text === from ? to : text))
-  const change = (): void => {
-    ddl.editor.put('type', {
-      ...type,
-      enumLabels: labels.map((each) => (each === label ? { firstName: from, ...each, label: to } : each)),
-    })
-    remakeAll(renaming)
-  }
-  await followedInTexts(ddl, change, (of, value) => inValue(renaming, of, value))
-  const holdsIt = (of: Oid): boolean => typesIn(ddl.editor, of).some(({ oid }) => oid === type.oid)
-  await refillStale(ddl, (index) => spelledBy(ddl, index).some(holdsIt))
-  await noteRespelled(ddl, [type.oid])
-}
 
 /** Shares the locks of the labels in what has changed since `mark`. `before`: the committed catalog that the statement began with. */
 export async function lockLabels(ddl: Ddl, mark: number, before: CatalogView): Promise<void> {
@@ -93,7 +67,7 @@ function labelsSince(ddl: Ddl, mark: number): Map<Oid, Set<string> | 'all'> {
 const PG_ENUM = 3501
 
 /** Throws Busy where it would have to wait. */
-async function lockLabel({ session }: Ddl, label: Oid, mode: 'exclusive' | 'row-share'): Promise<void> {
+export async function lockLabel({ session }: Ddl, label: Oid, mode: 'exclusive' | 'row-share'): Promise<void> {
   const lock = (policy: WaitPolicy) =>
     session.transaction.ensure().lockTarget(`object ${session.databaseOid}:${PG_ENUM}:${label}:0`, mode, policy)
   if ((await lock('skip')) === false) throw new Busy('55P03', 'could not obtain lock on an enum label', lock)

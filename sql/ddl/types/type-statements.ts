@@ -18,7 +18,8 @@ import {
 } from '../context.ts'
 import { draftColumn } from '../tables/columns.ts'
 import { objectNamespace, prepareTemporary } from '../tables/temporary.ts'
-import { changeLabel, orderBetween } from './enum-labels.ts'
+import { orderBetween } from './enum-labels.ts'
+import { changeLabel } from './label-rename.ts'
 import { freeTypeName, putEnumType, putRowType } from './types.ts'
 
 const LABEL_BYTES_MAX = 63
