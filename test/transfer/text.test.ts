@@ -84,6 +84,18 @@ test('what can mean two things has to be said', async () => {
   expect((await load('v\n1,5\n2,25\n', { separator: ';' })).rows).toEqual(['(1.5)', '(2.25)'])
 })
 
+test('no group of thousands begins with a zero', async () => {
+  expect((await load('id,w\n1,"0,125"\n2,"1,250"\n')).rows).toEqual(['(1,0.125)', '(2,1.250)'])
+  expect((await load('id;w\n1;0.125\n2;1.250\n')).rows).toEqual(['(1,0.125)', '(2,1.250)'])
+})
+
+test('domains and money are read as the file writes numbers and dates', async () => {
+  const table = `CREATE DOMAIN amount numeric; CREATE DOMAIN price amount; CREATE DOMAIN day date;
+    CREATE TABLE people (p price, d day, m money)`
+  const { rows } = await load('p;d;m\n1.250;02.03.2024;12,50\n1;epoch;1\n', { decimal: ',', days: 'dmy' }, table)
+  expect(rows).toEqual(['(1250,2024-03-02,$12.50)', '(1,1970-01-01,$1.00)'])
+})
+
 test('quotes behind backslashes are named, and a backslash at the end of a cell is none', async () => {
   await expect(load('id,t\n1,"a \\"q\\" b"\n2,"c"\n')).rejects.toThrow('line 2: a quote is written as \\" there')
   expect((await load('t,id\n"C:\\",1\n')).rows).toEqual(['("C:\\\\",1)'])

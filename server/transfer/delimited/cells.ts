@@ -24,8 +24,8 @@ const narrowed = (cell: string): string => cell.replaceAll(/[！-～]+/g, (wide)
 const CURRENCY = /^[€$£¥]\s*|\s*(?:[€$£¥]|EUR|USD|GBP|CHF)$/gu
 const GROUPS = String.raw`\d{1,3}(?:[ \u00a0\u202f'’]\d{3})+`
 const NUMBERS: Readonly<Record<Decimal, RegExp>> = {
-  '.': new RegExp(String.raw`^-?(?:\d*|\d{1,3}(?:,\d{3})+|${GROUPS})(?:\.\d+)?(?:e[-+]?\d+)?$`, 'iu'),
-  ',': new RegExp(String.raw`^-?(?:\d*|\d{1,3}(?:\.\d{3})+|${GROUPS})(?:,\d+)?(?:e[-+]?\d+)?$`, 'iu'),
+  '.': new RegExp(String.raw`^-?(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|${GROUPS})(?:\.\d+)?(?:e[-+]?\d+)?$`, 'iu'),
+  ',': new RegExp(String.raw`^-?(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+|${GROUPS})(?:,\d+)?(?:e[-+]?\d+)?$`, 'iu'),
 }
 
 /** As SQL writes it; undefined: it is no number. Codes are none: 007, +49 170 1234. */

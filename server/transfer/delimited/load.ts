@@ -46,6 +46,8 @@ export interface TargetColumn {
   readonly type: string
   readonly isNotNull?: boolean
   readonly isGenerated?: boolean
+  /** Of a domain. */
+  readonly baseType?: string | null
 }
 
 const SAMPLE_CHARACTERS = 1 << 18
@@ -205,10 +207,20 @@ function conversion(
   return undefined
 }
 
+/** Domains and money are read in the file's style too. What that does not explain is left to the server. */
+function conversionOf({ type, baseType }: TargetColumn, conventions: Conventions): ReturnType<typeof conversion> {
+  const base = baseType ?? type
+  const like = base === 'money' ? 'numeric' : base
+  const found = conversion(like, conventions)
+  return found === undefined || like === type ? found : { ...found, take: (cell) => found.take(cell) ?? escaped(cell) }
+}
+
 /** None where there is no such table. */
 export async function columnsOf(client: pg.ClientBase, name: string): Promise<readonly TargetColumn[]> {
   const { rows } = await client.query<TargetColumn>(
-    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull", attgenerated <> '' AS "isGenerated" FROM pg_attribute
+    `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, attnotnull AS "isNotNull", attgenerated <> '' AS "isGenerated",
+       (WITH RECURSIVE bases (type, depth) AS (SELECT atttypid, 0 UNION ALL SELECT typbasetype, depth + 1 FROM bases JOIN pg_type ON oid = type AND typtype = 'd')
+          SELECT format_type(type, NULL) FROM bases WHERE depth > 0 ORDER BY depth DESC LIMIT 1) AS "baseType" FROM pg_attribute
        WHERE attrelid = to_regclass(${literal(nameOf(tableCalled(name)))}) AND attnum > 0 AND NOT attisdropped ORDER BY attnum`,
   )
   return rows
@@ -240,7 +252,7 @@ export async function loadText(
       )
     return found
   })
-  const conversions = target.map(({ type }) => conversion(type, conventions))
+  const conversions = target.map((column) => conversionOf(column, conventions))
   // Elsewhere `""` may stand for a missing uuid or time too.
   const takesEmpty = target.map(({ type }) => layout.isExported || TEXT_TYPE.test(type))
   const lines: number[] = []
@@ -280,6 +292,7 @@ export async function loadText(
 }
 
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
+const escaped = (cell: string): string => cell.replaceAll(/[\\\t\n\r]/g, (each) => ESCAPES[each]!)
 
 /** As COPY's text format writes it. */
 function cellFor(
@@ -288,7 +301,7 @@ function cellFor(
   column: string,
   conversion: { take: Convert; what: string } | undefined,
 ): string {
-  if (conversion === undefined) return cell.replaceAll(/[\\\t\n\r]/g, (each) => ESCAPES[each]!)
+  if (conversion === undefined) return escaped(cell)
   if (isNothing(cell)) return '\\N'
   const taken = conversion.take(cell)
   if (taken === undefined) throw new ConfigError(`line ${line}, column ${column}: "${cell}" is no ${conversion.what}`)
