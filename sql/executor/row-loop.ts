@@ -9,6 +9,7 @@
  * what does. A loop cannot pause, so where an inner side lies in files, or a row may find too many partners, the joins make their
  * rows as they otherwise do, and only the consumer's part is a loop.
  */
+
 import { typedLike } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
@@ -35,6 +36,7 @@ import {
 } from './operator.ts'
 import { Bites } from './pace.ts'
 import { expressionsOf } from './plan-walk.ts'
+import { soughtInWith } from './scan/hashed-with.ts'
 import { compileScanLoop } from './scan/scan.ts'
 import { filtered, inBatches } from './simple.ts'
 
@@ -162,6 +164,7 @@ function chainOf(plan: Plan, env: CompileEnv): { readonly bottom: Plan; readonly
   while (isStage(bottom, stages.length === 0) && expressionsOf(bottom).every((e) => fitsLoop(e, env))) {
     // Inner sides are read first, also where no outer row would have asked for them.
     if (bottom.kind === 'nested-loop' && hasEffects(bottom.inner, env.catalog)) break
+    if (env.isRescanned === true && soughtInWith(bottom, env) !== undefined) break
     stages.unshift(bottom)
     bottom = bottom.kind === 'filter' ? bottom.input : bottom.outer
   }

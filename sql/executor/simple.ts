@@ -20,6 +20,7 @@ import {
 } from './operator.ts'
 import { newStretch, Pace, paced, stopOf } from './pace.ts'
 import { mayStop } from './plan-walk.ts'
+import { hashedWith } from './scan/hashed-with.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 
@@ -108,7 +109,8 @@ function constantsOf(row: readonly Expression[]): MutableRow | undefined {
 export function compileFilter(plan: Of<'filter'>, env: CompileEnv): Operator {
   const parts = plan.predicate.kind === 'and' ? plan.predicate.args : [plan.predicate]
   if (parts.some((e) => e.kind === 'const' && e.value !== true)) return opening(() => new Given(undefined))
-  const input = env.compilePlan(plan.input, env)
+  const scan = env.compilePlan(plan.input, env)
+  const input = env.isRescanned === true ? hashedWith(plan, scan, env) : scan
   const predicate = compilePredicate(plan.predicate, env)
   if (plan.isOnce === true) {
     const nothing = compileRow([], env)

@@ -23,6 +23,7 @@ import { keepingRows } from '../rescan.ts'
 import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
 import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
+import { nullMatches } from './null-matches.ts'
 
 type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
 
@@ -46,8 +47,8 @@ interface QuantifiedSite {
   readonly compare: readonly CallSite[]
   /** For ordering row comparisons: equality of each column. */
   readonly equals: readonly (CallSite | undefined)[]
-  /** Makes a table for hashed look-ups; undefined: the comparison is not plain equality. */
-  readonly table: (() => KeyTable) | undefined
+  /** Makes a table for hashed look-ups, by all columns or some; undefined: the comparison is not plain equality. */
+  readonly table: ((places?: readonly number[]) => KeyTable) | undefined
 }
 
 export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSite {
@@ -125,10 +126,11 @@ function quantifiedSite(link: Quantified, env: ExpressionEnv): QuantifiedSite {
     compare: sites,
     equals,
     table: hashable
-      ? () =>
+      ? (places = [...link.left.keys()]) =>
           keyTable(
             catalog,
-            link.left.map((left, i) => {
+            places.map((i) => {
+              const left = link.left[i]!
               const collation = commonCollation([left, link.right[i]!])
               return {
                 type: (isLooseRow(catalog, left) ? namedRow(left) : left).type,
@@ -353,7 +355,12 @@ interface Kept {
   readonly rows: readonly Row[]
   readonly table: KeyTable | undefined
   readonly withNull: readonly Row[]
+  /** Of each of the two lists: how often it was searched, then what searches it. */
+  readonly matches: Map<readonly Row[], number | ((left: Row) => boolean)>
 }
+
+/** Rows, and searches among them, before hashing pays. */
+const SCANNED_MAX = 16
 
 function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (left: Row) => Value {
   let compare: ((left: Row, right: Row) => Value) | undefined
@@ -409,16 +416,25 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
         else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
       }
     }
-    return { rows, table, withNull }
+    return { rows, table, withNull, matches: new Map() }
   })
   const keep = keepWhile(site, x, gathered)
+  /** None of the rows is equal, but NULLs may leave it open. */
+  const undecided = (left: Row, rows: readonly Row[], { matches }: Kept): Value => {
+    if (rows.length < SCANNED_MAX) return scan(left, rows)
+    const known = matches.get(rows) ?? 0
+    if (typeof known !== 'number') return known(left) ? null : q.all
+    const anyAgrees = (row: Row, some: readonly Row[]): boolean => scan(row, some) === null
+    matches.set(rows, known < SCANNED_MAX ? known + 1 : nullMatches(rows, q.table!, anyAgrees))
+    return scan(left, rows)
+  }
   return (left) => {
     const kept = keep()
     if (kept.rows.length === 0) return q.all
     if (kept.table === undefined) return scan(left, kept.rows)
-    if (left.includes(null)) return left.length === 1 ? null : scan(left, kept.rows)
+    if (left.includes(null)) return left.length === 1 ? null : undecided(left, kept.rows, kept)
     if (kept.table.find(left) >= 0) return !q.all
-    return scan(left, kept.withNull)
+    return undecided(left, kept.withNull, kept)
   }
 }
 

@@ -37,7 +37,7 @@ import {
   union,
   within,
 } from './join-pair.ts'
-import { type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
+import { linkedBySemis, type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
 import { onlyRelation } from './unused-joins.ts'
 
 /** Plans FROM with the conditions of WHERE; returns paths of which the caller may prefer one for its order. */
@@ -59,7 +59,10 @@ function joinWithSemis(
   pooled: readonly Expression[],
   inners: readonly SemiInner[],
 ): Path[] {
-  const after = joinPool(c, members, pooled, inners)
+  const after = [
+    ...joinPool(c, members, pooled, inners),
+    ...linkedBySemis(c, members, pooled, inners, (...pool) => joinPool(c, ...pool)),
+  ]
   const early = semisFirst(c, members, inners)
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
 }

@@ -4,6 +4,7 @@
  *
  *     WHERE customer IN (SELECT id FROM few)      the different ids of few, each looked up in the index on customer
  */
+
 import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -14,8 +15,10 @@ import { COST } from '../estimate.ts'
 import { costOf, type Path, pathOf, projected, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { groupCount } from '../select/grouping.ts'
+import { alikeKeys } from './alike-keys.ts'
 import {
   cheapest,
+  filtered,
   hashKeys,
   hasLargeTable,
   isKept,
@@ -77,7 +80,7 @@ export function semisFirst(c: JoinContext, members: readonly Member[], semis: re
     const own = [...rest].filter(
       (semi) =>
         member.needs.size === 0 &&
-        semi.between.some((e) => [...relationsIn(e)].some((relation) => member.relations.has(relation))) &&
+        semi.between.some((e) => reads(e, member.relations)) &&
         semi.between.every((e) => within(e, union(member.relations, semi.member.relations))) &&
         isRepeatable(catalog, semi.between),
     )
@@ -111,10 +114,70 @@ function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]):
   }
 }
 
-/** An inner join with the subquery's different keys, where keys are all that is asked of it. */
-function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, member: Member): Path[] {
-  const keys = hashKeys(c, between, member.relations, inner.relations)
-  if (join !== 'semi' || keys.rest.length > 0) return []
+/** An inner join with the subquery's different keys. */
+function ledBy(c: JoinContext, semi: SemiInner, member: Member): Path[] {
+  const different = differentKeys(c, semi, member.relations)
+  if (different === undefined) return []
+  return [only(joinPair(c, different, member, semi.between, 'inner', NONE, noSlots, false, true), member.relations)]
+}
+
+function only(path: Path, relations: ReadonlySet<number>): Path {
+  const entries = path.layout.entries.filter((e) => within(e, relations))
+  return { ...projected(path, entries), relations }
+}
+
+/**
+ * Where only a subquery connects two members, its different keys become a member between them: else all pairs would be made first.
+ * `join` plans a pool.
+ */
+export function linkedBySemis(
+  c: JoinContext,
+  members: readonly Member[],
+  pooled: readonly Expression[],
+  semis: readonly SemiInner[],
+  join: (members: readonly Member[], conditions: readonly Expression[], rest: readonly SemiInner[]) => Path[],
+): Path[] {
+  const { catalog, applies } = c.level.shared
+  if (semis.length === 0 || members.length < 2 || !applies('semijoin-first')) return []
+  const all = new Set(members.flatMap(({ relations }) => [...relations]))
+  const groups = connectedGroups(c, members, pooled)
+  const links = semis.flatMap((semi) => {
+    const isLink = groups.filter((group) => semi.between.some((e) => reads(e, group))).length > 1
+    const keys = isLink && isRepeatable(catalog, [semi.between, pooled]) ? differentKeys(c, semi, all) : undefined
+    if (keys === undefined) return []
+    const paths: Member['paths'] = (conditions, _, slotOf) => [filtered(c, keys, conditions, slotOf)]
+    return [{ semi, member: { relations: keys.relations, needs: NONE, lookups: 'none', paths } satisfies Member }]
+  })
+  if (links.length === 0) return []
+  return join(
+    [...members, ...links.map(({ member }) => member)],
+    [...pooled, ...links.flatMap(({ semi }) => semi.between)],
+    semis.filter((semi) => !links.some((link) => link.semi === semi)),
+  ).map((path) => ({ ...only(path, all), order: [] }))
+}
+
+const reads = (e: Expression, relations: ReadonlySet<number>): boolean =>
+  [...relationsIn(e)].some((relation) => relations.has(relation))
+
+/** The members' relations, together where equalities join them. */
+function connectedGroups(c: JoinContext, members: readonly Member[], conditions: readonly Expression[]) {
+  let groups = members.map(({ relations }) => relations)
+  for (const e of conditions) {
+    const joined = alikeKeys(c.level.shared.catalog, e) === undefined ? [] : groups.filter((group) => reads(e, group))
+    if (joined.length > 1)
+      groups = [...groups.filter((group) => !joined.includes(group)), joined.reduce((a, b) => union(a, b))]
+  }
+  return groups
+}
+
+/** Undefined: more than keys is asked of the subquery. */
+function differentKeys(
+  c: JoinContext,
+  { join, member: inner, between }: SemiInner,
+  outer: ReadonlySet<number>,
+): Path | undefined {
+  const keys = hashKeys(c, between, outer, inner.relations)
+  if (join !== 'semi' || keys.rest.length > 0) return undefined
   const columns = keys.inner.map(withoutTextLabel)
   // Keys must differ for the join just when they do for their own columns.
   const isPlain = (column: Expression, at: number): boolean =>
@@ -122,7 +185,7 @@ function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, memb
     [[column], [keys.inner[at]!, keys.outer[at]!]].every((all) =>
       hasByteEquality(c.level.shared.catalog, commonCollation(all)),
     )
-  if (!columns.every(isPlain)) return []
+  if (!columns.every(isPlain)) return undefined
   const rows = cheapest(inner.paths([], NONE, noSlots))
   const node = {
     kind: 'aggregate',
@@ -138,8 +201,5 @@ function ledBy(c: JoinContext, { join, member: inner, between }: SemiInner, memb
   const count = columns.every((column) => c.estimator.isKnown(column, c.relations))
     ? groupCount(c, columns, rowsOf(rows))
     : rowsOf(rows)
-  const different = pathOf(node, columns, count, cost, cost, inner.relations)
-  const path = joinPair(c, different, member, between, 'inner', NONE, noSlots, false, true)
-  const entries = path.layout.entries.filter((e) => within(e, member.relations))
-  return [{ ...projected(path, entries), relations: member.relations }]
+  return pathOf(node, columns, count, cost, cost, inner.relations)
 }
