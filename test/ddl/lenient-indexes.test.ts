@@ -28,6 +28,13 @@ test('an index on the text of a value follows its type', async () => {
   expect(text).toContain('\n1||1|1\n')
 })
 
+test('a label stays while rows are placed by its text', async () => {
+  const text = await answer(`create type state as enum ('new');
+    create table t (s state) partition by list ((s::text));
+    alter type state rename value 'new' to 'open';\n`)
+  expect(text).toContain('ERROR:  0A000: renaming a label')
+})
+
 test.each([
   [`(s) where t = any ('{2020-01-01}'::date[])`, true],
   [`(s) where (t, s) > (d, 'a')`, true],

@@ -83,6 +83,22 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
         throw refuse(`column "${name}" is marked NOT NULL in parent table`)
       return
     }
+    case 'AT_SetNotNull':
+      if (only) requireNotNullBelow(ddl, table, name!)
+      return
+    case 'AT_DropExpression':
+      if (column?.generated === undefined) return
+      if (only && hasChildren)
+        throw sqlError('0A000', 'ALTER TABLE / DROP EXPRESSION must be applied to child tables too')
+      if (isInherited) throw refuse('cannot drop generation expression from inherited column')
+      return
+    case 'AT_ValidateConstraint': {
+      const isOpen = (of: RelationRow): boolean => constraintNamed(of, name!)?.validated === false
+      const { type, noInherit } = constraintNamed(table, name!) ?? {}
+      if (only && type === 'c' && noInherit !== true && isOpen(table) && ddl.editor.children(table.oid).some(isOpen))
+        throw refuse('constraint must be validated on child tables too')
+      return
+    }
     case 'AT_DropConstraint': {
       const constraint = constraintNamed(table, name!)
       if ((constraint?.inheritance?.count ?? 0) > 0)
@@ -91,6 +107,17 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
     }
     default:
   }
+}
+
+/** What is said of a partitioned table ONLY has to hold for its partitions already. */
+function requireNotNullBelow(ddl: Ddl, table: RelationRow, name: string): void {
+  if (table.partitioning === undefined) return
+  const lacking = ddl.editor.children(table.oid).find((child) => findColumn(child, name)?.notNull === false)
+  if (lacking !== undefined)
+    throw sqlError('42P16', 'constraint must be added to child tables too', {
+      detail: `Column "${name}" of relation "${lacking.name}" is not already NOT NULL.`,
+      hint: 'Do not specify the ONLY keyword.',
+    })
 }
 
 /** Throws 42P16 for a column that the table is partitioned by. */
@@ -171,6 +198,8 @@ export async function addConstraintToAll(
     )
   const row = await addConstraint(ddl, table.oid, node, adding)
   if (row.type === 'p' && !only && table.partitioning === undefined) await shareNotNull(ddl, table.oid, row.columns)
+  if (row.type === 'p' && only)
+    for (const each of row.columns) requireNotNullBelow(ddl, table, table.columns[each - 1]!.name)
   if (only && table.partitioning !== undefined && children.length > 0 && (row.type === 'p' || row.type === 'u')) {
     // It holds once each partition's index is attached to it.
     const index = current(ddl, row.index!)

@@ -269,6 +269,11 @@ function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
         '42P17',
         `constraint "${own.name}" conflicts with non-inherited constraint on child table "${child.name}"`,
       )
+    if (constraint.validated && !own.validated)
+      throw sqlError(
+        '42P17',
+        `constraint "${own.name}" conflicts with NOT VALID constraint on child table "${child.name}"`,
+      )
     checks.set(own.oid, { ...own, inheritance: { ...withParent(own), ...(isPartition ? { local: false } : {}) } })
   }
   update(ddl, {

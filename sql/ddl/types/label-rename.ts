@@ -1,10 +1,12 @@
 /** A label gets another name, and all that holds its text follows: the catalog (enum-labels.ts), indexes, and tables that sync. */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TypeRow } from '../../catalog/catalog.ts'
-import { sqlError } from '../../types/error.ts'
+import { notSupported, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { followedInTexts } from '../kept-texts.ts'
 import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
+import { spelledIn } from '../volatility.ts'
 import { lockLabel, ofLabels, requireUnchanged } from './enum-labels.ts'
 import { inValue, remakeAll, typesIn } from './kept-values.ts'
 import { refillStale, spelledBy } from './stale-indexes.ts'
@@ -18,6 +20,12 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
   await beforeRespelling(ddl, [type.oid], from)
   ddl.editor.rebase()
   requireUnchanged(ddl, type)
+  const holdsIt = (of: Oid): boolean => typesIn(ddl.editor, of).some(({ oid }) => oid === type.oid)
+  for (const { name, partitioning } of ddl.editor.ownAll('relation'))
+    if (
+      partitioning?.keys.some(({ expression }) => expression !== undefined && spelledIn(ddl, expression).some(holdsIt))
+    )
+      throw notSupported(`renaming a label of an enum by whose text table "${name}" is partitioned`)
   const renaming = ofLabels(ddl, (of, text) => (of === type.oid && text === from ? to : text))
   const change = (): void => {
     ddl.editor.put('type', {
@@ -27,7 +35,6 @@ export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: str
     remakeAll(renaming)
   }
   await followedInTexts(ddl, change, (of, value) => inValue(renaming, of, value))
-  const holdsIt = (of: Oid): boolean => typesIn(ddl.editor, of).some(({ oid }) => oid === type.oid)
   await refillStale(ddl, (index) => spelledBy(ddl, index).some(holdsIt))
   await noteRespelled(ddl, [type.oid])
 }

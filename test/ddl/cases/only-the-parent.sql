@@ -1,0 +1,21 @@
+-- A parent cannot claim what its children do not keep: its dump would not restore.
+create table p (a int, b text) partition by list (b);
+create table p1 partition of p default;
+alter table only p alter a set not null;
+alter table only p add primary key (a, b);
+alter table p1 alter a set not null;
+alter table only p alter a set not null;
+create table h (a int, d int generated always as (a * 2) stored);
+create table h1 () inherits (h);
+alter table only h alter d drop expression;
+alter table h1 alter d drop expression;
+alter table h alter d drop expression;
+insert into h1 values (-1);
+alter table h add constraint positive check (a > 0) not valid;
+alter table only h validate constraint positive;
+create table q (a int constraint positive check (a > 0)) partition by list (a);
+create table q1 (a int);
+alter table q1 add constraint positive check (a > 0) not valid;
+alter table q attach partition q1 default;
+alter table q1 validate constraint positive;
+alter table q attach partition q1 default;
