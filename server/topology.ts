@@ -40,6 +40,7 @@ import type { NodeOptions } from './cluster/options.ts'
 import { type Shape, shapeOf } from './cluster/shapes/shape.ts'
 import { Steering } from './cluster/shapes/steering.ts'
 import { Switchboard } from './cluster/shapes/switchboard.ts'
+import { checkUnclaimed } from './cluster/store/claim.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config/config.ts'
 import type { ServerConfiguration } from './config/configuration.ts'
 import { connectForeign } from './foreign-link.ts'
@@ -325,6 +326,7 @@ function openStore(path: string, config: Config, log: Log, hasTime?: () => boole
   } catch (error) {
     throw new ConfigError(`could not make the folder ${path}: ${(error as Error).message}`)
   }
+  checkUnclaimed(path)
   try {
     // For the power-cut rig's control run alone: it must see commits lost, or it would not see them with fsync either.
     const unsafeNoSync = process.env.ALOPEX_UNSAFE_NO_SYNC === '1'

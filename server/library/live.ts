@@ -14,6 +14,8 @@ const CHANNEL = 'alopex_follow'
 const NAME = 'live'
 const AGAIN_MS = 100
 const FAILURES_MAX = 20
+/** A server that says it is starting may be taking a new copy. */
+const STARTING_MS = 600_000
 
 export function live<R = Row>(
   pool: Pool,
@@ -60,7 +62,8 @@ async function* inSessions<R>(
       }
       return
     } catch (error) {
-      if (!(isCutOff(error as Error) || hasOtherColumns(error as Error)) || ++failures > FAILURES_MAX) throw error
+      const most = (error as NodeJS.ErrnoException).code === '57P03' ? STARTING_MS / AGAIN_MS : FAILURES_MAX
+      if (!(isCutOff(error as Error) || hasOtherColumns(error as Error)) || ++failures > most) throw error
     }
   }
 }

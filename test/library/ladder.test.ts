@@ -99,6 +99,26 @@ test('a folder is not opened while another process copies it anew', { timeout: L
   expect(await ask(a, 'SELECT 1')).toEqual([[1]])
 })
 
+test('a guest stays one while its server changes the consistency', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await ask(a, 'CREATE TABLE t (id text PRIMARY KEY)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const db = await Database.open(Config.default().path(b.folder).database('postgres'))
+  onTestFinished(() => db.close())
+  let seen: unknown
+  void (async () => {
+    for await (const [row] of db.live('SELECT count(*)::int FROM t')) seen = row!.count
+  })().catch((error: unknown) => (seen = error))
+  const patiently = { timeout: 90_000, interval: 300 }
+  for (const [i, consistency] of ['ap', 'cp'].entries()) {
+    await expect.poll(() => ask(a, `ALTER CLUSTER SET consistency = ${consistency}`), patiently).toHaveLength(1)
+    await expect.poll(() => ask(a, `INSERT INTO t VALUES ('${i}') ON CONFLICT DO NOTHING`), patiently).toEqual([])
+    await expect.poll(() => seen, patiently).toBe(i + 1)
+  }
+  await untilAnswer(b, 'SELECT count(*)::int FROM t', [[2]])
+})
+
 test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, async () => {
   const home = mkdtempSync(join(tmpdir(), 'alopex-ladder-'))
   onTestFinished(() => rmSync(home, { recursive: true, force: true }))

@@ -7,6 +7,7 @@
  * Before the agreement, or the note, a failure leaves things as they were. After it, every node comes to the new shape by itself,
  * also after a crash: peers keep asking each other what shape they have.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { alone, changingShape, type SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
@@ -18,6 +19,7 @@ import { type Card, SILENCE_MS } from '../members/roster.ts'
 import { credentialsOf, Node } from '../node.ts'
 import { newcomerOf } from '../open-node.ts'
 import type { NodeOptions } from '../options.ts'
+import { whileClaimed } from '../store/claim.ts'
 import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../store/copy.ts'
 import { giveStore, type Piece, type StoreFile } from '../store/pieces.ts'
 import { askOnce, outOfReach, refuseOlder } from './calls.ts'
@@ -179,8 +181,11 @@ export class Helm {
       await this.#peers?.close()
       this.#peers = undefined
       switchboard.current = undefined
-      await steering.shape.close(GRACE_MS)
-      steering.shape = await open()
+      // A program that is a guest here would take the folder as soon as the store is closed.
+      await whileClaimed(this.#options.folder, async () => {
+        await steering.shape.close(GRACE_MS)
+        steering.shape = await open()
+      })
       if (steering.shape.tls !== undefined) steering.onTls()
       await then?.()
     })

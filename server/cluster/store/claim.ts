@@ -1,5 +1,5 @@
 /**
- * The engine's lock keeps other processes out of a folder only while the store is open. A node that closes it to take a new copy
+ * The engine's lock keeps other processes out of a folder only while the store is open. A node that closes it for a new copy or shape
  * claims the folder first, in a file with its process's number. It keeps touching the file, since after a crash that number may
  * become another process's.
  */
@@ -13,17 +13,23 @@ const TOUCH_MS = 1000
 /** Less than a server waits for a folder. */
 const STALE_MS = 12_000
 
+/** By path, how many claims of this process overlap. */
+const claims = new Map<string, number>()
+
 export async function whileClaimed(folder: string, work: () => Promise<void>): Promise<void> {
   const path = join(folder, CLAIM)
-  const file = openSync(path, 'w', 0o600)
+  const before = claims.get(path) ?? 0
+  const file = openSync(path, before === 0 ? 'w' : 'a', 0o600)
+  claims.set(path, before + 1)
   const touching = setInterval(() => futimesSync(file, new Date(), new Date()), TOUCH_MS).unref()
   try {
-    writeSync(file, `${process.pid}`)
+    if (before === 0) writeSync(file, `${process.pid}`)
     await work()
   } finally {
     clearInterval(touching)
     closeSync(file)
-    rmSync(path, { force: true })
+    claims.set(path, claims.get(path)! - 1)
+    if (claims.get(path) === 0) rmSync(path, { force: true })
   }
 }
 
@@ -33,7 +39,8 @@ export function checkUnclaimed(folder: string): void {
   try {
     if (Date.now() - statSync(path).mtimeMs > STALE_MS || !isAnotherProcess(Number(readFileSync(path, 'utf8')))) return
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return
+    // Of a folder that cannot be read the engine tells.
+    if (['ENOENT', 'EACCES'].includes((error as NodeJS.ErrnoException).code ?? '')) return
     throw error
   }
   throw new StoreLockedError(`the store in ${folder} is being copied anew by another process`)
