@@ -286,7 +286,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #takeSnapshot(): void {
     const { snapshots, range } = this.#store
     this.lastTxnId = range.lastTxnId
-    if (this.snapshot === range.visible) return
+    if (this.snapshot === range.visible || this.#state === 'over') return
     this.#kept.leaveScans()
     snapshots.take(this, range.visible)
   }

@@ -18,6 +18,9 @@ import type { Moved } from './own-moves.ts'
 const PERIOD_MOVES = 4096
 /** So many moves are kept after the oldest period, about 150 bytes each. */
 export const MOVES_MAX = 250_000
+/** So many of a large commit count as one: a table that is loaded anew must not push out all that came before. */
+const LARGE_MOVES = { replaced: 40, moved: 10 }
+const LARGE_SIZE_MIN = 256
 
 interface Move {
   readonly at: Timestamp
@@ -61,7 +64,10 @@ class SmallCommits implements Period {
 
 const largeCommit = (at: Timestamp, { places, replaced }: Moved): Period => ({
   until: at,
-  size: places.size + (replaced?.count ?? 0),
+  size: Math.max(
+    LARGE_SIZE_MIN,
+    Math.ceil(places.size / LARGE_MOVES.moved + (replaced?.count ?? 0) / LARGE_MOVES.replaced),
+  ),
   first(key) {
     if (replaced?.has(key) === true) return { at, to: undefined }
     return places.has(key) ? { at, to: places.get(key) } : undefined

@@ -55,6 +55,8 @@ export class Snapshots {
     this.release(holder)
     holder.snapshot = other.snapshot
     holder.lastTxnId = other.lastTxnId
+    // Work that outlives its transaction keeps nothing, and must not cut the others' list.
+    if (!other.isListed) return
     holder.isListed = true
     holder.before = other
     holder.after = other.after

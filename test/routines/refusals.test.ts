@@ -32,3 +32,20 @@ with added as (insert into t values (2) returning a), called as materialized (se
   expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')
   expect(text).toContain('make\n2\n')
 })
+
+test.each(['create temp table made as select noted()', 'call noting()'])(
+  'what is refused is not begun: %s',
+  async (work) => {
+    const text = await answers(`create table t as select 1 as a;
+create sequence calls;
+create function noted() returns int language plpgsql as $$ begin return nextval('calls'); end $$;
+create procedure noting() language sql as 'select noted()';
+create function make() returns int language plpgsql as $$ begin ${work}; return 1; end $$;
+alter table t add b int default make();
+select pg_sleep(0.01);
+select is_called from calls;
+`)
+    expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')
+    expect(text).toContain('is_called\nf\n')
+  },
+)

@@ -708,3 +708,25 @@ test.each(['makes room', 'is large', 'waits behind a large one', 'follows a refu
     await kv.close()
   },
 )
+
+test("a transaction that is used after its end neither keeps a snapshot nor loses others'", async () => {
+  const kv = await open(openMemoryEngine())
+  const commit = async (): Promise<void> => {
+    const writer = begin(kv)
+    write(writer, 1, 'a')
+    await writer.commit()
+  }
+  const ended = begin(kv)
+  const view = ended.switchView()
+  ended.rollback()
+  await commit()
+  ended.switchView()
+  ended.beginStatement()
+  ended.returnTo(view)
+  await commit()
+  const reader = begin(kv)
+  await commit()
+  expect(kv.watermark()).toBe(reader.snapshot)
+  reader.rollback()
+  await kv.close()
+})

@@ -45,3 +45,11 @@ test('a snapshot that stays does not keep all moves, and learns which tables hav
   expect(moves.forgotten.isAfter(row(1, 7), timestamp(last - MOVES_MAX))).toBe(false)
   expect(moves.forgotten.isAfter(row(3), oldest)).toBe(false)
 })
+
+test('a large commit does not push out those before it', () => {
+  const moves = new Moves()
+  moves.add(timestamp(2), moved([[row(1, 7), undefined]]))
+  moves.add(timestamp(3), moved(Array.from({ length: MOVES_MAX + 1 }, (_, n) => [row(n), row(-n)])))
+  moves.trim(timestamp(1))
+  expect(moves.follow(row(1, 7), timestamp(1))).toBeUndefined()
+})

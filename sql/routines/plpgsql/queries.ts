@@ -14,7 +14,7 @@ import { bind } from '../../binder/binder.ts'
 import { modifies } from '../../executor/effects.ts'
 import { runPlan } from '../../executor/executor.ts'
 import { OwnWork, Pause, type RowBatch } from '../../executor/operator.ts'
-import { Suspend, unlessSuspend } from '../../executor/suspend.ts'
+import { cannotWait, Suspend, unlessSuspend } from '../../executor/suspend.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { Field } from '../../session/session.ts'
@@ -301,6 +301,19 @@ function* lockTables(
   return waited
 }
 
+/** Utilities that can end without a wait. */
+const AT_ONCE: ReadonlySet<string> = new Set([
+  ...[
+    'VariableSetStmt',
+    'VariableShowStmt',
+    'ConstraintsSetStmt',
+    'DiscardStmt',
+    'CheckPointStmt',
+    'DropTableSpaceStmt',
+  ],
+  ...['NotifyStmt', 'ListenStmt', 'UnlistenStmt', 'ClosePortalStmt', 'ExecuteStmt', 'DeallocateStmt'],
+])
+
 /** Runs a utility statement; gives its rows, those of EXPLAIN, SHOW and EXECUTE. */
 export function* utilityRows(
   frame: Asking,
@@ -317,6 +330,8 @@ export function* utilityRows(
   const { node } = utility
   if ('CopyStmt' in node && node.CopyStmt.filename === undefined)
     throw sqlError('0A000', 'cannot COPY to/from client in PL/pgSQL')
+  // Once begun, it would go on after its statement has failed.
+  if (session.mustAnswer && !AT_ONCE.has(utility.tag)) throw cannotWait()
   const rows: Row[] = []
   let fields: readonly Field[] = []
   const sink = {
