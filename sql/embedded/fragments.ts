@@ -8,7 +8,7 @@ import { packRows, unpackRows } from '../executor/exchange/packing.ts'
 import { countsOf, NeedsSession, readerOf } from '../executor/exchange/pieces.ts'
 import { runPlan } from '../executor/executor.ts'
 import { type Execution, Instruments, Pause, SLICE_OVER } from '../executor/operator.ts'
-import { isTimeout, setDeadline } from '../types/deadline.ts'
+import { clearDeadline, isTimeout, setDeadline } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import { checkHeap } from '../types/heap.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -103,7 +103,7 @@ class Worker {
     if ((job.claims.isStopped ? job.turns.return() : job.turns.next()).done === true)
       this.#host.report({ kind: 'ended', job: job.id })
     else this.#jobs.set(job.id, job)
-    setDeadline(Number.POSITIVE_INFINITY, () => {})
+    clearDeadline()
     this.#arm()
   }
 

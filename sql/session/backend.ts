@@ -22,7 +22,7 @@ import type { Pause } from '../executor/operator.ts'
 import { unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
+import { clearDeadline, isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -723,6 +723,7 @@ export abstract class Backend implements ContextHost {
     const now = this.#running
     const wasAtSync = this.#isAtSync
     this.#running = this.#isAtSync = false
+    clearDeadline()
     this.strings.answered()
     // A cancel that came too late for a commit is not meant for the next statement.
     if (now && this.transaction.block === 'idle') this.#interrupt = undefined

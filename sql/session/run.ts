@@ -532,6 +532,7 @@ export class Runner implements Runs {
 
   newExecution(txn: Txn, outerSlots: number, parameters: readonly Value[], instruments?: Instruments): Execution {
     const session = this.#session
+    session.takeTurn()
     return {
       txn,
       catalog: this.#session.catalog,

@@ -135,6 +135,8 @@ export interface StatementHost {
   readonly sizes: TableSizes
   readonly tempNamespace: Oid
   readonly strings: BodyReader
+  /** Makes its deadline the one that holds. */
+  takeTurn?(): void
 }
 
 const CONSTANT_BYTES_MAX = 256 << 10
@@ -191,6 +193,7 @@ export function bindContext(
   fixed: boolean,
   reading?: Reading,
 ): BindContext {
+  host.takeTurn?.()
   return {
     catalog: host.catalog,
     searchPath: host.searchPath,

@@ -6,6 +6,7 @@
 import type { Kv } from '../../storage/kv/kv.ts'
 import { Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Wait } from '../executor/suspend.ts'
+import { clearDeadline } from '../types/deadline.ts'
 import { SqlError } from '../types/error.ts'
 import { type Account, nextSlice, startSlice } from './scheduler.ts'
 import type { MaybePromise } from './session.ts'
@@ -53,6 +54,7 @@ export class Waits {
   /** The slice is over: resolves in the next one, or rejects when the statement is to end. */
   turn(): Promise<void> {
     const { promise, hurry } = nextSlice(this.#account)
+    clearDeadline()
     this.#wake = hurry
     return promise.then(() => {
       startSlice()
@@ -85,6 +87,7 @@ export class Waits {
 
   /** Runs a generator to its end, waiting where it pauses; whatever else it yields is dropped. Gives what it returns. */
   drive<T>(steps: Generator<unknown, T, undefined>): MaybePromise<T> {
+    this.#host.takeTurn()
     for (;;) {
       const step = steps.next()
       if (step.done) return step.value
@@ -102,6 +105,7 @@ export class Waits {
 
   /** Waits for a promise, or for a cancel. Others have run meanwhile: the session's own deadline holds again afterwards. */
   interruptible<T>(promise: Promise<T>, wait: Wait | undefined): Promise<T> {
+    clearDeadline()
     this.waiting = wait
     return new Promise<T>((resolve, reject) => {
       const woken = (): void => {

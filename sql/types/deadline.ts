@@ -5,7 +5,8 @@
  *     session: work begins, or goes on after a wait → setDeadline     a long loop: every so often → lookUp
  *
  * There is one deadline for the process, as one session runs at a time: whoever begins or resumes a session's work sets that
- * session's, "never" included.
+ * session's, "never" included. DDL also resumes after plain `await`s: so a session clears its own when it waits or is done, and sets it
+ * again for each statement that it binds or runs.
  *
  * An interlude runs other sessions' statements on top of the present one's stack. So there are none by themselves: only work
  * that holds nothing that is shared (a page of rows, the engine's last answer) is run `withInterludes`.
@@ -31,6 +32,9 @@ export function setDeadline(at: number, check: () => void): void {
   checkInterrupts = check
   heapSeen = 0
 }
+
+const NO_CHECK = (): void => {}
+export const clearDeadline = (): void => setDeadline(Number.POSITIVE_INFINITY, NO_CHECK)
 
 /** Throws 57014 once statement_timeout is over, or an interlude has brought a cancel, and 53200 when memory runs out. */
 export function lookUp(): void {

@@ -79,3 +79,13 @@ test.each([
   expect(sink.rows).toEqual([[expected]])
   expect(process.cpuUsage(before).user / 1000).toBeLessThan(2000)
 })
+
+test.each(['select 1', 'select pg_sleep(0.01)'])('DDL that goes on right after the other has sent %s', async (sql) => {
+  const hurried = await db.session('hurried')
+  const sink = collect()
+  const making = session.query(`create temp table made on commit drop as select '${LONG}'::jsonb`, sink)
+  const other = Promise.allSettled([hurried.query(sql, collect())])
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, TIMEOUT_MS + 1)
+  await Promise.all([making, other])
+  expect(sink.tags).toEqual(['SELECT 1'])
+})

@@ -11,7 +11,7 @@ import type { Kv, SharedSnapshot } from '../../../storage/kv/kv.ts'
 import { answerOf, mirrorOf, type Question } from '../../catalog/store/mirror.ts'
 import type { CatalogView } from '../../catalog/store/view.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { setDeadline } from '../../types/deadline.ts'
+import { clearDeadline } from '../../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../../types/error.ts'
 import { type CallContext, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -117,7 +117,7 @@ export class Fragment {
     }
     answer(question)
     // No session has its turn.
-    setDeadline(Number.POSITIVE_INFINITY, () => {})
+    clearDeadline()
     const mirror = mirrorOf(catalog.version, catalog.databaseOid, answer)
     if (isFirst) compilePlan(this.#plan, compileEnv(mirror, chooseMode(this.#plan, false)))
     return all
