@@ -229,6 +229,11 @@ test.each(['date', 'timestamp'])('a %s that SQL does not have is refused', async
   await expect(readAs(type, file)).rejects.toMatchObject({ code: '22008' })
 })
 
+test('a map whose keys would all get one name is refused', async () => {
+  const file = await duckFile("map {{x: 1}: 'a', {x: 2}: 'b'} AS x")
+  await expect(readAs('json', file)).rejects.toMatchObject({ code: '0A000' })
+})
+
 test('a long name finds its shortened column', async () => {
   const name = 'x'.repeat(70)
   expect(await readAs('int', await duckFile(`1 AS ${name}`), name)).toEqual(['1'])

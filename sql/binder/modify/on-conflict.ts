@@ -55,6 +55,7 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       throw errorAt(b, '42704', `constraint "${infer.conname}" for table "${row.name}" does not exist`)
     if (constraint.type === 'x' && node.action !== 'ONCONFLICT_NOTHING')
       throw sqlError('42809', 'ON CONFLICT DO UPDATE not supported with exclusion constraints')
+    if (b.catalog.relation(constraint.index!)?.index?.valid === false) throw noArbiter(b)
     return { indexes: [constraint.index!] }
   }
   const named = (infer.indexElems ?? []).map((element): Expression => {
@@ -104,14 +105,16 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       elements.every((element, i) => keys.some((key, at) => same(key, element) && isCollated(at, i)))
     )
   })
-  if (found.length === 0)
-    throw errorAt(b, '42P10', 'there is no unique or exclusion constraint matching the ON CONFLICT specification')
+  if (found.length === 0) throw noArbiter(b)
   if (!isOpen) return { indexes: found }
   const predicates = found
     .map((each) => b.catalog.relation(each)!.index!.predicate)
     .map((e) => e && byNumbers(computed(b, e)))
   return { indexes: found, unproven: { where: byNumbers(where), predicates } }
 }
+
+const noArbiter = (b: BindContext) =>
+  errorAt(b, '42P10', 'there is no unique or exclusion constraint matching the ON CONFLICT specification')
 
 const TRUE: Expression = { kind: 'const', value: true, ...BOOL }
 

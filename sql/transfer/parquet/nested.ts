@@ -2,8 +2,10 @@
  * Structs, maps and lists of lists as JSON, with every digit. hyparquet assembles them, but would turn decimals into doubles and
  * timestamps into milliseconds. So it gets parsers of ours, and where it takes none, the leaves are read raw and converted here.
  */
+
 import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet'
 import { isListLike, isMapLike } from 'hyparquet/src/schema.js'
+import { notSupported } from '../../types/error.ts'
 import { INFINITE_DAYS, INFINITE_MICROS, isUnsigned32, unscaled, unsigned32 } from './forms.ts'
 
 /** A leaf that is JSON already. */
@@ -88,6 +90,8 @@ function objectOf(object: object, tree: SchemaTree | undefined): string {
 
 /** A map's key has become a property's name: a raw one is its number, or its bytes with commas between them. */
 function keyOf(name: string, element: SchemaElement): string {
+  if (element.type === undefined && name.includes('[object Object]'))
+    throw notSupported('a Parquet map whose keys are structs or maps')
   if (!isRaw(element)) return name
   return numberOf(element.type!.startsWith('INT') ? BigInt(name) : Uint8Array.from(name.split(','), Number), element)
 }

@@ -7,6 +7,7 @@ create table t (id int primary key);
 insert into t values (1);
 select id from t left join whole on k = id;
 insert into whole values (1) on conflict (k) do nothing;
+insert into whole values (1) on conflict on constraint whole_pkey do nothing;
 create table child (k int references whole (k));
 create table child (k int references whole);
 reindex table whole;
