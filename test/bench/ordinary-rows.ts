@@ -50,8 +50,8 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
     ...['customer', 'link'].map((column) =>
       step(
         `${orders}: CREATE INDEX on ${column}`,
-        () => `create index bench_index on bench_orders (${column})`,
-        'drop index bench_index',
+        () => `create index bench_orders_index on bench_orders (${column})`,
+        'drop index bench_orders_index',
       ),
     ),
     step(
