@@ -158,7 +158,9 @@ export function closeSubplans(x: Execution): void {
 function asked<T>(x: Execution, start: () => Asking<T>): () => T {
   let asking: Asking<T> | undefined
   return () => {
-    const mayPause = x.mayPause
+    const isRepeatable = x.mayPause
+    // Calls that must answer are not recorded, and would be made twice.
+    const mayPause = isRepeatable && x.context.mustAnswer !== true
     const before = x.kept.get(MUST_NOT_WAIT)
     const mustNotWait = before === true || !mayPause
     const goingOn = (asking ??= start())
@@ -192,7 +194,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
     } finally {
       x.context.retry = retry
       x.context.mustAnswer = mustAnswer
-      x.mayPause = mayPause
+      x.mayPause = isRepeatable
       x.kept.set(MUST_NOT_WAIT, before)
       if (!stopped) {
         asking = undefined

@@ -38,3 +38,12 @@ select g, n from generate_series(1, 3) g, lateral (select g as unused, nextval('
 select count(distinct u) from generate_series(1, 50) g left join lateral (select gen_random_uuid() u, g as unused) z on true;
 select count(distinct u) from generate_series(1, 50) g, lateral (select u from (select gen_random_uuid() u, g) y) z;
 select count(distinct (select u from (select gen_random_uuid() u, g) y)) from generate_series(1, 50) g;
+-- Nor is a call made twice because a subquery behind it finds its time slice over.
+truncate log;
+create function busy(i int) returns int language plpgsql as $$
+declare until timestamptz := clock_timestamp() + '5 ms';
+begin insert into log values (i); while clock_timestamp() < until loop end loop; return i; end $$;
+create function both_of(i int) returns bigint language sql as $$
+select busy(i) + nextval('numbers') + (select count(*) from generate_series(1, 10000 * id)) from chain where id = 1 $$;
+select array_agg(both_of(id) order by id) from chain;
+select count(*) from log;
