@@ -19,7 +19,7 @@ import {
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
-import { Calls } from '../../types/calls.ts'
+import { Calls, type Retry } from '../../types/calls.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { bound, type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -27,6 +27,7 @@ import { rareBody } from '../../types/rare.ts'
 import { asksForCollation, collatedBody } from '../../types/text/collator.ts'
 import type { Type } from '../../types/type.ts'
 import type { RecordValue, Value } from '../../types/value.ts'
+import { SLICE_OVER } from '../operator.ts'
 
 export type Callable = (...args: Value[]) => Value
 
@@ -154,9 +155,10 @@ const COMPARES_PARTS: ReadonlySet<string> = new Set(
 /** A user's function is run by the session, which plans its statements. */
 function bodyOf(row: FunctionRow): FunctionBody | undefined {
   const { oid, returnsSet } = row
-  if (DRAWN.has(row.source)) return drawnOnce(functionBodies.get(row.source))
-  if (!isRunBySession(row))
-    return functionBodies.get(row.source) ?? (row.kind === 'f' ? rareBody(row.source) : undefined)
+  if (!isRunBySession(row)) {
+    const body = functionBodies.get(row.source) ?? (row.kind === 'f' ? rareBody(row.source) : undefined)
+    return DRAWN.test(row.source) ? drawnOnce(body) : body
+  }
   if (returnsSet)
     return {
       kind: 'set',
@@ -174,8 +176,9 @@ function bodyOf(row: FunctionRow): FunctionBody | undefined {
     },
   }
 }
-/** nextval and random: an evaluation that was given up and is repeated (types/calls.ts) must get the same from them. */
-const DRAWN: ReadonlySet<string> = new Set(['nextval_oid', 'drandom'])
+/** An evaluation that was given up and is repeated (types/calls.ts) must get the same from these, and not have them act again. */
+const DRAWN =
+  /^((next|curr|set)val3?_oid|lastval|drandom|setseed|set_config_by_name|clock_timestamp|timeofday|gen_random_uuid|uuid_generate_v4|be_lo\w+)$/
 
 function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
   if (body === undefined || body.kind === 'set') return body
@@ -188,9 +191,21 @@ function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
         if (retry === undefined) return draw(...args)
         const calls = (retry.calls ??= new Calls())
         if (calls.isKnown) return calls.take() as Value
-        const value = draw(...args)
-        calls.add(value)
-        return value
+        // It may wait for a lock itself: what it records for that is its own.
+        const own = (calls.running as Retry | undefined) ?? { calls: undefined }
+        calls.running = undefined
+        own.calls?.rewind()
+        call.context.retry = own
+        try {
+          const value = draw(...args)
+          calls.add(value)
+          return value
+        } catch (error) {
+          if (error === SLICE_OVER) calls.running = own
+          throw error
+        } finally {
+          call.context.retry = retry
+        }
       }
     },
   }

@@ -47,3 +47,9 @@ create function both_of(i int) returns bigint language sql as $$
 select busy(i) + nextval('numbers') + (select count(*) from generate_series(1, 10000 * id)) from chain where id = 1 $$;
 select array_agg(both_of(id) order by id) from chain;
 select count(*) from log;
+-- Built-in functions act once, and answer the same, before a call that stops.
+select currval('numbers'), nextval('numbers'), slow(g) from generate_series(1, 2) g;
+set app.trace = '';
+select set_config('app.trace', current_setting('app.trace') || g, false), slow(g) from generate_series(1, 3) g;
+select lo_from_bytea(90000 + g, 'a'), slow(g), lo_unlink(90000 + g), slow(g) from generate_series(1, 2) g;
+select bool_and(case when gen_random_uuid()::text < '8' then noted(0, 1) = 1 else noted(0, 2) = 2 end) from generate_series(1, 30);
