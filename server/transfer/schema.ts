@@ -165,6 +165,8 @@ const COLUMNS = `${FROM_TABLES} JOIN pg_attribute ON attrelid = c.oid AND attnum
 const INDEXES = `${FROM_TABLES} JOIN pg_index ON indrelid = c.oid JOIN (SELECT oid, relname AS index FROM pg_class) x ON x.oid = indexrelid`
 const STATISTICS = `${FROM_TABLES} JOIN pg_statistic_ext x ON stxrelid = c.oid`
 const STATISTICS_NAME = `format('%s.%I', stxnamespace::regnamespace, stxname)`
+/** PostgreSQL 15.20 keeps a version number of its own among them, which no statement can set. */
+const COLUMN_OPTIONS = `ARRAY(SELECT o FROM unnest(attoptions) o WHERE NOT starts_with(o, 'pg_attver='))`
 
 /** What is set on things that are there. Much of it has no effect here, but a dump shows it, and takes it on to PostgreSQL. */
 const ATTRIBUTES = [
@@ -176,7 +178,8 @@ const ATTRIBUTES = [
      ${FROM_TABLES} WHERE ${STORED} AND relreplident <> 'd' ORDER BY c.oid`,
   `SELECT format('%s CLUSTER ON %I', ${ALTER}, index) ${INDEXES} WHERE ${STORED} AND indisclustered ORDER BY c.oid`,
   `SELECT format('%s ALTER %I SET STATISTICS %s', ${ALTER}, attname, attstattarget) ${COLUMNS} WHERE ${STORED} AND attstattarget >= 0 ORDER BY c.oid, attnum`,
-  `SELECT format('%s ALTER %I SET (%s)', ${ALTER}, attname, ${options('attoptions')}) ${COLUMNS} WHERE ${STORED} AND attoptions IS NOT NULL ORDER BY c.oid, attnum`,
+  `SELECT format('%s ALTER %I SET (%s)', ${ALTER}, attname, ${options(COLUMN_OPTIONS)})
+     ${COLUMNS} WHERE ${STORED} AND ${COLUMN_OPTIONS} <> '{}' ORDER BY c.oid, attnum`,
   `SELECT format('%s ALTER %I SET STORAGE %s', ${ALTER}, attname, CASE attstorage WHEN 'p' THEN 'PLAIN' WHEN 'm' THEN 'MAIN' WHEN 'e' THEN 'EXTERNAL' ELSE 'EXTENDED' END)
      ${COLUMNS} JOIN pg_type y ON y.oid = atttypid WHERE ${STORED} AND attstorage <> typstorage ORDER BY c.oid, attnum`,
   `SELECT format('ALTER INDEX %I.%I ALTER %s SET STATISTICS %s', nspname, index, attnum, attstattarget)
