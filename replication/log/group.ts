@@ -150,6 +150,10 @@ export class Group {
   lagMs(node: NodeId): number {
     return this.#store.ageBehind(this.#raft.progress.get(node)?.match ?? 0)
   }
+  /** How long commits have been waiting for a member that must have them. */
+  get heldUpMs(): number {
+    return this.#leads ? Math.max(0, ...[...this.#awaited].map((node) => this.lagMs(node))) : 0
+  }
   /** Of a node that has not answered this leader: it lacks at least all since it was first sent something. */
   leastLag(node: NodeId): { readonly bytes: number; readonly ms: number } | undefined {
     const progress = this.#raft.progress.get(node)

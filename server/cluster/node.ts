@@ -677,11 +677,16 @@ export class Node implements Cluster {
     this.#state.isClosing = true
     this.#ranges?.stopWaiting()
     clearInterval(this.#looking)
+    // Nobody drops a silent replica any more, so a commit would wait for it for ever. Its client hears that the outcome is unknown.
+    const watching = setInterval(() => {
+      if (this.#group.heldUpMs > Math.max(graceMs, LOOK_MS)) this.#roster.closeGroups()
+    }, LOOK_MS / 4).unref()
     await this.#serving.settled
     await this.#recovery.reported
     await this.database.close(graceMs)
     this.#lines.close()
     await this.#serving.close()
+    clearInterval(watching)
     this.#roster.closeGroups()
     // The ranges that it has led elect at once when its connections end.
     await Promise.all([this.#mesh.close(), this.#graphs.close()])

@@ -1,7 +1,7 @@
 /** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
 import { expect, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
-import { LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
+import { following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
 import { freePort, type TestServer } from '../support/server.ts'
 
@@ -234,4 +234,21 @@ test('a number that is drawn during a switch is not given again', { timeout: LIM
     for (const at of [a, b, a, b]) await draw(at)
     expect(tickets.filter((each, i) => tickets.indexOf(each) !== i)).toEqual([])
   }
+})
+
+test('a primary that closes does not wait for a replica that is gone', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary', '--replication', 'sync', '-c', 'alopex.sync_timeout=1h')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  await sql(a, 'create table t (n int)')
+  await expect.poll(() => sql(a, 'select sync_state from pg_stat_replication')).toEqual([['sync']])
+  process.kill(b.pid, 'SIGSTOP')
+  const inserting = sql(a, 'insert into t values (1)').then(
+    () => 'answered',
+    () => 'not answered',
+  )
+  await expect.poll(() => sql(a, `select from pg_stat_activity where query like 'insert%'`)).toHaveLength(1)
+  const code = await a.stop()
+  await b.kill()
+  expect([code, await inserting]).toEqual([0, 'not answered'])
 })
