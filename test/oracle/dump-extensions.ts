@@ -117,6 +117,8 @@ async function main(url: string): Promise<void> {
           if (number === undefined) throw new Error(`${table}.${column} names ${old}, which is nobody's`)
           return String(number)
         })
+    // From 15.20 on they hold a version number that is another one each time.
+    if (table === 'pg_attribute') for (const row of rows) row['attoptions'] = null
     if (rows.length > 0) writeTable(`${OUT}${table}.tsv`, columns, rows)
   }
   const described = await ask(
