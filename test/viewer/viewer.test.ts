@@ -146,6 +146,11 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     ["SELECT format_type(atttypid, atttypmod) FROM pg_attribute WHERE attname = 'embedding' LIMIT 1", 'vector(4)'],
     ['EXPLAIN (COSTS OFF) SELECT 1', 'Result'],
     ["SELECT 'a & b'::tsquery::text", "'a' & 'b'"],
+    ['SELECT round(sqrt(2.0), 3)', '1.414'],
+    [
+      'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n FROM r) CYCLE n SET seen USING way SELECT count(*) FROM r',
+      '2',
+    ],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
     ["SELECT (xpath('/a/@b', xmlelement(name a, xmlattributes(1 AS b))))[1]::text", '1'],
   ])(

@@ -7,7 +7,7 @@ import { Numeric } from '../value.ts'
 import { parseFloat4, parseFloat8, toExponential } from './float-text.ts'
 import * as int from './int.ts'
 import * as n from './numeric.ts'
-import * as math from './numeric-math.ts'
+import { exp, factorial, ln, log, power, sqrt } from './numeric-math.ts'
 import { coerceNumeric } from './numeric-type.ts'
 
 /** Rounds to a whole number for the integer casts. */
@@ -105,12 +105,12 @@ export const NUMERIC_FUNCTIONS: FunctionTable = {
   numeric_trunc: scalar(n.trunc),
   numeric_ceil: scalar(n.ceil),
   numeric_floor: scalar(n.floor),
-  numeric_sqrt: scalar(math.sqrt),
-  numeric_exp: scalar(math.exp),
-  numeric_ln: scalar(math.ln),
-  numeric_log: scalar(math.log),
-  numeric_power: scalar(math.power),
-  numeric_fac: scalar(math.factorial),
+  numeric_sqrt: scalar(sqrt),
+  numeric_exp: scalar(exp),
+  numeric_ln: scalar(ln),
+  numeric_log: scalar(log),
+  numeric_power: scalar(power),
+  numeric_fac: scalar(factorial),
   numeric_gcd: scalar(n.gcd),
   numeric_lcm: scalar(n.lcm),
   numeric_scale: scalar((a: Numeric) => (a.special !== undefined ? null : a.scale)),
@@ -131,8 +131,8 @@ export const NUMERIC_FUNCTIONS: FunctionTable = {
   numeric_float8: scalar(numericToFloat8),
   numrange_subdiff: scalar((a: Numeric, b: Numeric) => numericToFloat8(n.subtract(a, b))),
   // SQL-language functions of PostgreSQL, found by signature.
-  'log(numeric)': scalar((a: Numeric) => math.log(n.fromInteger(10), a)),
-  'log10(numeric)': scalar((a: Numeric) => math.log(n.fromInteger(10), a)),
+  'log(numeric)': scalar((a: Numeric) => log(n.fromInteger(10), a)),
+  'log10(numeric)': scalar((a: Numeric) => log(n.fromInteger(10), a)),
   'round(numeric)': scalar((a: Numeric) => n.round(a, 0)),
   'trunc(numeric)': scalar((a: Numeric) => n.trunc(a, 0)),
 }
