@@ -28,7 +28,7 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { aborted } from './transaction.ts'
-import { closeCursor } from './utilities/cursors.ts'
+import { closeCursor, executeCursor, isReadAsCursor } from './utilities/cursors.ts'
 import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
 
@@ -288,7 +288,9 @@ export class ExtendedQuery implements NamedQueries {
       if (portal.done && portal.fields === undefined) throw sqlError('55000', `portal "${name}" cannot be run`)
       if (portal.fields !== undefined) sink.fields(portal.fields, portal.formats)
       const began = performance.now()
-      const result = this.#session.runner.runPortal(portal, maxRows, sink)
+      const result = isReadAsCursor(this.#session, portal, maxRows)
+        ? executeCursor(this.#session, portal, maxRows, sink)
+        : this.#session.runner.runPortal(portal, maxRows, sink)
       const finish = (tag: string | undefined): void => {
         if (tag !== undefined) this.#session.count(statement.text, began, tag)
         if (tag === undefined) sink.portalSuspended()

@@ -37,7 +37,7 @@ export interface Portal {
   kept?: RowStore
   /** Of a finished utility statement whose rows are kept in `pending`. */
   tag?: string
-  /** SQL cursors, and the protocol's portals once FETCH has read from them. */
+  /** SQL cursors, and the protocol's portals that FETCH has read from, or that lock rows in portions. */
   cursor: CursorState | undefined
   /** EXPLAIN ANALYZE: the plan's counters. */
   readonly instruments?: Instruments
@@ -64,6 +64,11 @@ export const newPortal = (
   sent: 0,
   cursor: undefined,
 })
+
+export function commandTag({ prepared }: Portal, count: number): string {
+  const { command } = prepared!.planned
+  return command === 'insert' ? `INSERT 0 ${count}` : `${command.toUpperCase()} ${count}`
+}
 
 export interface CursorState {
   /** WITH HOLD. */

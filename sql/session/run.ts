@@ -35,7 +35,7 @@ import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { currentRow } from './current-row.ts'
 import { PointExecution, type PointRead } from './point.ts'
-import { newPortal, type Portal } from './portal.ts'
+import { commandTag, newPortal, type Portal } from './portal.ts'
 import type { Runs } from './runs.ts'
 import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
@@ -713,11 +713,9 @@ export class Runner implements Runs {
   /** Counts the rows changed, or those given since `before`: a portal that is read in portions says the last one's. */
   #tag(portal: Portal, before: number): string {
     if (this.#session.transaction.block === 'block') portal.execution?.txn.checkSerializable()
-    const { command } = portal.prepared!.planned
     // Rows that a rule gives by a command of another kind are not counted.
     const isUncounted = portal.fields === undefined || portal.prepared!.query.replaces !== undefined
-    const count = isUncounted ? portal.execution!.affected : portal.sent - before
-    return command === 'insert' ? `INSERT 0 ${count}` : `${command.toUpperCase()} ${count}`
+    return commandTag(portal, isUncounted ? portal.execution!.affected : portal.sent - before)
   }
 
   /** Shared locks on the tables of a statement, so that DDL waits for open transactions and they for it. */

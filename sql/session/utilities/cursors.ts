@@ -29,9 +29,18 @@ import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import { requireBlock } from '../control.ts'
 import { withRowKeys } from '../current-row.ts'
-import { type CursorState, type KeyColumn, newPortal, type Portal } from '../portal.ts'
+import { type CursorState, commandTag, type KeyColumn, newPortal, type Portal } from '../portal.ts'
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
-import { bindContext, callsInPlace, forPlanner, type PreparedQuery, planOnly, type Statement } from '../statement.ts'
+import {
+  bindContext,
+  callsInPlace,
+  fittedTo,
+  forPlanner,
+  type PreparedQuery,
+  planOnly,
+  refuseGiven,
+  type Statement,
+} from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { innerQuery, rowSink } from './query.ts'
@@ -96,6 +105,27 @@ function cursorsOf(session: Backend): Cursors {
   return cursors
 }
 
+const newCursor = ({ text }: Statement, sequence: number): CursorState => ({
+  hold: false,
+  held: false,
+  scroll: false,
+  binary: false,
+  rows: undefined,
+  dropped: 0,
+  failure: undefined,
+  failed: false,
+  complete: false,
+  count: 0,
+  position: 0,
+  keys: [],
+  last: undefined,
+  view: undefined,
+  since: undefined,
+  sequence,
+  createdAt: clockMicros(),
+  definition: text,
+})
+
 function declare(
   session: Backend,
   node: DeclareCursorStmt,
@@ -139,24 +169,11 @@ function declare(
       })
   }
   const cursor: CursorState = {
+    ...newCursor(statement, ++cursorsOf(session).last),
     hold,
-    held: false,
     scroll: has('scroll') || (!has('noScroll') && strength === undefined && (scansBackwards(plan) || searches(plan))),
     binary: has('binary'),
-    rows: undefined,
-    dropped: 0,
-    failure: undefined,
-    failed: false,
-    complete: false,
-    count: 0,
-    position: 0,
     keys,
-    last: undefined,
-    view: undefined,
-    since: undefined,
-    sequence: ++cursorsOf(session).last,
-    createdAt: clockMicros(),
-    definition: statement.text,
   }
   const formats: readonly Format[] = cursor.binary ? [1] : []
   const portal: Portal = { ...newPortal(name, statement, parameters, formats, prepared), cursor }
@@ -399,24 +416,10 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
   if (portal.cursor === undefined) {
     if (!portal.statement.isQuery) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
     portal.cursor = {
-      hold: false,
-      held: false,
-      scroll: false,
-      binary: false,
-      rows: undefined,
-      dropped: 0,
-      failure: undefined,
-      failed: false,
-      complete: portal.done,
+      ...newCursor(portal.statement, 0),
+      complete: portal.done && portal.pendingAt >= portal.pending.length,
       count: portal.sent,
       position: portal.sent,
-      keys: [],
-      last: undefined,
-      view: undefined,
-      since: undefined,
-      sequence: 0,
-      createdAt: clockMicros(),
-      definition: portal.statement.text,
     }
   }
   if (portal.cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
@@ -432,6 +435,40 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
     return `${isMove ? 'MOVE' : 'FETCH'} ${moved}`
   } catch (error) {
     portal.cursor.failed = true
+    throw error
+  }
+}
+
+/** A driver's portal becomes a cursor where it locks rows and is read in portions: it then locks only what it gives. */
+export function isReadAsCursor(session: Backend, portal: Portal, maxRows: number): boolean {
+  if (portal.cursor !== undefined) return true
+  if (maxRows === 0 || portal.execution !== undefined || portal.done || session.transaction.readOnly) return false
+  const { query, planned, suspends, unpopulated } = portal.prepared!
+  return query.rowLocks.length > 0 && !suspends && unpopulated === undefined && !modifies(planned.plan)
+}
+
+/** The protocol's Execute. Gives its tag; undefined: it is suspended. */
+export async function executeCursor(
+  session: Backend,
+  portal: Portal,
+  maxRows: number,
+  sink: Sink,
+): Promise<string | undefined> {
+  const isNew = portal.cursor === undefined
+  const cursor = (portal.cursor ??= newCursor(portal.statement, ++cursorsOf(session).last))
+  if (cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+  try {
+    if (isNew) {
+      refuseGiven(session, portal.prepared!, portal.parameters)
+      session.lastQuery = portal.prepared = fittedTo(session, portal.prepared!, portal.parameters)
+      session.statementStart = session.queryStart
+      cursor.view = await session.runner.openPortal(portal)
+    }
+    const asked = maxRows > 0 ? maxRows : ALL
+    const given = await new Reader(session, portal, cursor, sink, false).go('FETCH_FORWARD', asked)
+    return given === asked ? undefined : commandTag(portal, given)
+  } catch (error) {
+    cursor.failed = true
     throw error
   }
 }

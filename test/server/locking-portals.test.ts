@@ -1,0 +1,63 @@
+/** Portals that lock rows and are read in portions, as by JDBC's fetch size or asyncpg's fetchrow, beside PostgreSQL. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { bind, close, execute, parse, query, RawClient, sync } from './raw-client.ts'
+
+/** A number of rows to execute, a statement, or messages. A statement behind "other:" is a second session's. */
+type Step = number | string | Buffer[]
+
+const open = (text: string): Buffer[] => [parse('', text), bind('p', '', [])]
+const ALL = open('table t order by id for update')
+const FREE = 'other: select id from t order by id for update skip locked'
+
+async function transcript({ port }: TestServer, steps: readonly Step[]): Promise<string[]> {
+  const [own, other] = [await RawClient.start(port), await RawClient.start(port)]
+  const fill = 'create table t (id int primary key, v int); insert into t select generate_series(1, 5), 0'
+  const lines: string[] = []
+  for (const step of [fill, 'begin', ...steps, 'commit', 'table t order by id', 'close all; drop table t']) {
+    const client = String(step).startsWith('other:') ? other : own
+    if (typeof step === 'string') client.send(query(step.replace('other:', '')))
+    else client.send(...(typeof step === 'number' ? [execute('p', step)] : step), sync)
+    // Descriptions have OIDs, and PostgreSQL refuses at Bind some of what is refused at Execute here.
+    lines.push(...(await client.until('Z')).filter((line) => !/^[T2]/.test(line)))
+  }
+  own.close()
+  other.close()
+  return lines
+}
+
+describe.runIf(postgresBin() !== undefined)('a portal', () => {
+  let servers: TestServer[]
+  beforeAll(async () => {
+    servers = await Promise.all([startAlopex(), startPostgres()])
+  })
+  afterAll(() => Promise.all(servers.map((server) => server.dispose())))
+
+  test.each<[string, Step[]]>([
+    ['locks what it gives', [ALL, 1, FREE, 2, FREE, 2, 2, 2, FREE]],
+    ['leaves the rest of a queue', [open('table t order by -id for update skip locked'), 1, [close('P', 'p')], FREE]],
+    ['passes by its own later writes', [ALL, 1, 'delete from t where id = 2', 'insert into t values (9)', 0]],
+    ['takes later changes', [ALL, 1, 'other: update t set v = 7 where id = 3; delete from t where id = 4', 9]],
+    ['keeps its snapshot', [ALL, 1, 'other: insert into t values (6)', 'select count(*) from t', 0]],
+    [
+      'meets a conflict',
+      ['set transaction isolation level repeatable read', ALL, 1, 'other: update t set v = 1 where id = 3', 1, 1],
+    ],
+    ['goes on beside updates', [ALL, 2, 'update t set v = 1 where id < 3', 2, 'update t set id = 7 where id = 4', 2]],
+    ['outlives a later savepoint', [ALL, 1, 'savepoint s', 1, 'rollback to s', FREE, 0]],
+    ['ends with its savepoint', ['savepoint s', ALL, 1, 'rollback to s', 1]],
+    ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
+    ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],
+    ['keeps its table', [ALL, 1, 'truncate t']],
+    ['is read by FETCH too', [ALL, 1, 'fetch 2 p', FREE, 0]],
+    ['that has written is read by FETCH too', [open('update t set v = 1 returning id'), 1, 'fetch 2 p', 0]],
+    [
+      'may be a cursor',
+      ['declare p cursor for table t for update', 2, 'delete from t where current of p', 'fetch p', 0],
+    ],
+    ['may be a held cursor', ['declare p cursor with hold for table t', 'commit', 2, 'fetch prior p', 0]],
+  ])('%s', async (_, steps) => {
+    const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, steps)))
+    expect(ours).toEqual(theirs)
+  })
+})
