@@ -65,7 +65,7 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
     step(`${documents}: select all`, () => 'select * from bench_documents'),
     step(
       `${articles}: the best by rank`,
-      () => "select id from bench_ranked order by ts_rank(words, 'w10 | w11') desc limit 10",
+      () => "select id from bench_ranked order by ts_rank(words, 'w10 | w5') desc limit 10",
     ),
     step(`${articles}: update a counter`, () => 'update bench_ranked set views = views + 1', 'vacuum bench_ranked'),
   ]

@@ -15,9 +15,10 @@ import { lexemesOf } from './query-tree.ts'
 export const NO_POSITIONS: readonly number[] = []
 /** A shorter one's lexemes cost no more than its copy. */
 const BYTES_MIN = 64
-/** A search walks over all lexemes, with each operand: beyond these, binary searches in the whole are cheaper. */
+/** A search walks over the lexemes before its last operand: beyond these, binary searches in the whole are cheaper. */
 const SEARCHES_MAX = 4
-const OPERANDS_MAX = 16
+const OPERANDS_MAX = 64
+const ANY_BEGINNING: readonly Uint8Array[] = [Buffer.alloc(0)]
 
 const opened = createByteWriter()
 
@@ -66,34 +67,43 @@ export const wordsOf = (vector: TsVector): Words => (vector instanceof StoredTsV
 
 const beginnings = new WeakMap<TsQuery, readonly Uint8Array[]>()
 
+/** In the order of a vector's lexemes. A whole word has the zero byte that ends it. */
 function beginningsOf(query: TsQuery): readonly Uint8Array[] {
   let known = beginnings.get(query)
-  if (known === undefined) beginnings.set(query, (known = lexemesOf(query).map(({ text }) => Buffer.from(text))))
+  if (known === undefined) {
+    known = lexemesOf(query)
+      .map(({ text, prefix }) => Buffer.from(prefix ? text : `${text}\0`))
+      .sort(Buffer.compare)
+    beginnings.set(query, known)
+  }
   return known
 }
 
-function beginsWithAny(from: Buffer, at: number, wanted: readonly Uint8Array[]): boolean {
-  for (const each of wanted) {
-    let same = 0
-    while (same < each.length && from[at + same] === each[same]) same++
-    if (same === each.length) return true
-  }
-  return false
+/** Zero: the lexeme at that place begins so. */
+function compareBeginning(from: Buffer, at: number, beginning: Uint8Array): number {
+  for (let i = 0; i < beginning.length; i++) if (from[at + i] !== beginning[i]) return from[at + i]! - beginning[i]!
+  return 0
 }
 
-/** `wanted`: only the lexemes that begin with one of these. */
-function readWords(from: Buffer, start: number, wanted?: readonly Uint8Array[]): TsVector {
+/** Only the lexemes that begin with one of `wanted`. Both are in order, and are walked side by side. */
+function readWords(from: Buffer, start: number, wanted = ANY_BEGINNING): TsVector {
   const lexemes: string[] = []
   const positions: (readonly number[])[] = []
-  for (let left = from.readInt32BE(start), at = start + 4; left > 0; left--) {
-    let zero = at
-    while (from[zero]! > 0) zero++
-    const count = (from[zero + 1]! << 8) | from[zero + 2]!
-    if (wanted === undefined || beginsWithAny(from, at, wanted)) {
-      lexemes.push(readShortText(from, at, zero))
-      positions.push(count === 0 ? NO_POSITIONS : readPositions(from, zero + 3, count))
+  let left = from.readInt32BE(start)
+  let at = start + 4
+  for (const beginning of wanted) {
+    for (; left > 0; left--) {
+      const order = compareBeginning(from, at, beginning)
+      if (order > 0) break
+      let zero = at
+      while (from[zero]! > 0) zero++
+      const count = (from[zero + 1]! << 8) | from[zero + 2]!
+      if (order === 0) {
+        lexemes.push(readShortText(from, at, zero))
+        positions.push(count === 0 ? NO_POSITIONS : readPositions(from, zero + 3, count))
+      }
+      at = zero + 3 + 2 * count
     }
-    at = zero + 3 + 2 * count
   }
   return new TsVector(lexemes, positions)
 }

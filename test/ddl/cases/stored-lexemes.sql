@@ -1,14 +1,6 @@
--- A stored tsvector is searched, ranked and stored again without making all its lexemes.
-create table articles (id int primary key, views int, words tsvector);
-insert into articles select g, 0, setweight(to_tsvector('simple', 'cat über' || g), 'A')
-  || to_tsvector('simple', repeat('the cats sat on a catalog beside 猫 and a dog ', g)) from generate_series(1, 3) g;
-insert into articles select 4, 0, strip(words) from articles where id = 1;
-create index on articles using gin (words);
-update articles set views = views + 1;
-select id, words from articles where id in (1, 4) order by 1;
-select id, words @@ 'cats <-> sat', words @@ 'über:*A & !dog:A', ts_rank(words, 'cat:* | 猫'), ts_rank_cd(words, 'cat & dog') from articles order by 1;
-select id, ts_rank(words, 'no & never'), ts_rank_cd(words, '!no'), ts_rank(words, 'cat & dog', 9), ts_rank_cd(words, 'a', 18) from articles order by 1;
-select id, count(*) from articles, unnest('{cat,ca,ca:*,dog,über1,über2,sat,猫}'::tsquery[]) q where q @@ words group by 1 order by 1;
-update articles set id = id + 10;
-select id from articles where words @@ 'über2';
-select count(distinct words) from articles;
+-- A stored vector is searched in its bytes: whole words and prefixes of one another, in several scripts.
+create table words as select row_number() over (order by a || b collate "C")::int n, a || b w from unnest('{a,b,é,ｚ,𝐀}'::text[]) a, unnest('{"",a,ab,é,ｚ,𝐀}'::text[]) b;
+create table documents as select g, (select string_agg(w || ':' || n, ' ')::tsvector from words where hashint4(g * 100 + n) % 3 <> 0) v from generate_series(1, 12) g;
+create table queries as select (a.w || x || o || b.w)::tsquery q from words a, words b, unnest('{"",:*}'::text[]) x, unnest('{&,|,<->,&!}'::text[]) o where (a.n + b.n) % 7 = 0;
+create table pairs as select * from documents, queries;
+select g, count(*) filter (where v @@ q), sum(round(ts_rank(v, q)::numeric, 4)), sum(round(ts_rank_cd(v, q)::numeric, 4)) from pairs group by g order by g;
