@@ -1,6 +1,7 @@
 /**
  * A snapshot's database: queries run here, in a browser's worker or in Node, one after the other. What a query misses of the file is
- * loaded, and the query run again (storage/engine/snapshot.ts).
+ * loaded, and the query run again (storage/engine/snapshot.ts). A miss fails its transaction and its cursor like any error, so the
+ * statements that have led to them are run again too.
  */
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import type { Field, Session, Sink } from '../sql/session/session.ts'
@@ -24,6 +25,17 @@ export interface Loaded {
   load(): Promise<void>
 }
 
+interface Asked {
+  readonly text: string
+  readonly values: readonly unknown[] | undefined
+  readonly hasFailed: boolean
+}
+
+/** These may match too much, which only costs time. */
+const LEAVES_STATE =
+  /\b(begin|start|savepoint|release|commit|rollback|abort|declare|fetch|move|close|prepare|deallocate|discard|(re)?set(_config)?)\b/i
+const OUTLIVES_TRANSACTION = /\b(prepare|hold)\b/i
+
 const MAINTENANCE: ReadonlySet<string> = new Set(['postgres', 'template0', 'template1'])
 
 export class SnapshotReader {
@@ -31,6 +43,8 @@ export class SnapshotReader {
   readonly #parts: readonly Loaded[]
   readonly #database: EmbeddedDatabase
   readonly #session: Session
+  /** What has made the open transaction, the cursors and the prepared statements. */
+  #journal: Asked[] = []
   #last: Promise<unknown> = Promise.resolve()
 
   private constructor(engine: SnapshotEngine, parts: readonly Loaded[], database: EmbeddedDatabase, session: Session) {
@@ -75,20 +89,49 @@ export class SnapshotReader {
 
   /** `isExact`: of the nearest vectors none is missed; else so many are found as alopex.min_recall says. */
   query(text: string, values?: readonly unknown[], isExact = false): Promise<Answer> {
-    const run = () => (isExact ? this.#exactly(text, values) : this.#run(text, values))
-    const answer = this.#last.then(() => whole(this.#parts, run))
+    const answer = this.#last.then(() => (isExact ? this.#exactly(text, values) : this.#whole(text, values)))
     this.#last = answer.catch(() => {})
     return answer
   }
 
   async #exactly(text: string, values: readonly unknown[] | undefined): Promise<Answer> {
-    const before = (await this.#run('show alopex.min_recall', undefined)).rows[0]![0]!
-    await this.#run('set alopex.min_recall = 1', undefined)
+    const before = (await this.#whole('show alopex.min_recall')).rows[0]![0]!
+    await this.#whole('set alopex.min_recall = 1')
     try {
-      return await this.#run(text, values)
+      return await this.#whole(text, values)
     } finally {
-      await this.#run(`set alopex.min_recall = ${before}`, undefined)
+      // A failed transaction takes it back itself.
+      if (this.#session.transactionStatus !== 'E') await this.#whole(`set alopex.min_recall = ${before}`)
     }
+  }
+
+  async #whole(text: string, values?: readonly unknown[]): Promise<Answer> {
+    const leavesState = LEAVES_STATE.test(text) || this.#session.transactionStatus !== 'I'
+    let runs = 0
+    let hasFailed = true
+    try {
+      const answer = await whole(this.#parts, async () => {
+        if (runs++ > 0 && leavesState) await this.#restore()
+        return await this.#run(text, values)
+      })
+      hasFailed = false
+      return answer
+    } finally {
+      if (leavesState) this.#journal.push({ text, values, hasFailed })
+      if (
+        this.#session.transactionStatus === 'I' &&
+        !this.#journal.some((each) => OUTLIVES_TRANSACTION.test(each.text))
+      )
+        this.#journal = []
+    }
+  }
+
+  async #restore(): Promise<void> {
+    await this.#run('rollback; close all; deallocate all', undefined)
+    for (const { text, values, hasFailed } of this.#journal)
+      await this.#run(text, values).catch((error: unknown) => {
+        if (!hasFailed) throw error
+      })
   }
 
   async #run(text: string, values: readonly unknown[] | undefined): Promise<Answer> {

@@ -75,6 +75,9 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       create index on products (category);
       create table documents (id int primary key, embedding vector(4));
       create index on documents using hnsw (embedding vector_cosine_ops);
+      create extension fuzzystrmatch;
+      create table places as select g as id, point(g, g) as at, chr(65279) || repeat('é', 50) as name from generate_series(1, 2000) g;
+      create index on places using gist (at);
       create function double(int) returns int language plpgsql as $$ begin return 2 * $1; end $$`)
     await db.execute(`insert into products select g, 'product ' || md5(g::text), (array['toys', 'electronics', 'books'])[1 + g % 3],
       g % 100, case when g % 2 = 0 then '{"new": true}' else '{}' end::jsonb, '2026-01-02 03:04+00' from generate_series(1, 30000) g`)
@@ -151,6 +154,11 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       'WITH RECURSIVE r (n) AS (SELECT 1 UNION ALL SELECT n FROM r) CYCLE n SET seen USING way SELECT count(*) FROM r',
       '2',
     ],
+    ["SELECT soundex('Robert')", 'R163'],
+    ["SELECT id FROM places ORDER BY at <-> '(3,3)' LIMIT 1", '3'],
+    ['SELECT ascii(name) FROM places WHERE id = 1', '65279'],
+    ['SET work_mem = 64; SELECT count(*) FROM (SELECT DISTINCT md5(id::text) FROM products ORDER BY 1) s', '30000'],
+    ['PREPARE p AS SELECT count(*) FROM products; BEGIN; EXECUTE p', '30000'],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
     ["SELECT (xpath('/a/@b', xmlelement(name a, xmlattributes(1 AS b))))[1]::text", '1'],
   ])(
@@ -160,6 +168,14 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     },
     60_000,
   )
+
+  test('transactions and cursors go on when more has to be loaded', async () => {
+    const answers = await inPage(`
+      for (const text of ['BEGIN', 'SET LOCAL app.n = 7', 'DECLARE c CURSOR FOR SELECT id FROM products ORDER BY id', 'FETCH c', 'SAVEPOINT s', 'SELECT 1 / 0', 'ROLLBACK TO s', 'MOVE 20000 c'])
+        await failed(viewer.query(text))
+      return [await viewer.query('FETCH c'), await viewer.query("SELECT to_char(current_setting('app.n')::int, 'FM00') AS n")]`)
+    expect(answers).toEqual([[{ id: 20002 }], [{ n: '07' }]])
+  }, 60_000)
 
   test('the nearest vectors, exactly', async () => {
     const found = await inPage(`return [

@@ -2,7 +2,7 @@
 // The trailing slash names the package, not Node's module.
 import { Buffer } from 'buffer/'
 
-const decoder = new TextDecoder()
+const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const encoder = new TextEncoder()
 /** Characters that String.fromCharCode takes at once. */
 const PART = 8192

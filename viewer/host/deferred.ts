@@ -23,6 +23,8 @@ export const deferredFunction =
     (parts.value[file]![name] as (...given: unknown[]) => unknown)(...given)
 
 export function deferredTable(file: string, name: string): FunctionTable {
+  // Its importer may itself have been loaded late.
+  if (parts.isHere) return parts.value[file]![name] as FunctionTable
   tables.push([file, name])
   return {}
 }

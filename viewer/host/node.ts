@@ -1,6 +1,7 @@
 /**
  * What the engine imports of Node, in a browser: one module stands for all of them but buffer and crypto. There are no files but the
- * catalog's data, which comes in packs (data.ts). What is not here says so when it is called: build.js.
+ * catalog's data, which comes in packs (data.ts), and temporary ones in memory.
+ * What is not here says so when it is called: build.js.
  */
 import { readData } from './data.ts'
 
@@ -8,6 +9,33 @@ import { readData } from './data.ts'
 export const readFileSync = (file: URL | string): string => readData(String(file))
 export const existsSync = (): boolean => false
 export const statSync = (): undefined => undefined
+
+/** Of sorts and hashes beyond work_mem. */
+const files = new Map<number, Uint8Array>()
+let lastFile = 0
+
+export function openSync(): number {
+  files.set(++lastFile, new Uint8Array(0))
+  return lastFile
+}
+export const unlinkSync = (): void => {}
+export const closeSync = (file: number): void => void files.delete(file)
+
+export function writeSync(file: number, from: Uint8Array, at: number, count: number, position: number): number {
+  const before = files.get(file)!
+  if (position + count > before.length) {
+    const grown = new Uint8Array(Math.ceil((position + count) * 1.5))
+    grown.set(before)
+    files.set(file, grown)
+  }
+  files.get(file)!.set(from.subarray(at, at + count), position)
+  return count
+}
+
+export function readSync(file: number, to: Uint8Array, at: number, count: number, position: number): number {
+  to.set(files.get(file)!.subarray(position, position + count), at)
+  return count
+}
 
 // path
 export const join = (...parts: string[]): string => parts.join('/')

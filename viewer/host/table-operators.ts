@@ -1,4 +1,4 @@
-/** Reading tables at once; the plans that write with their own code, which is loaded when there is one: EXPLAIN shows them too. */
+/** The common scans are there at once. The others, and plans that write, which EXPLAIN shows too, are loaded when there is one. */
 import { registerCompiler } from '../../sql/executor/registry.ts'
 import { compileScan } from '../../sql/executor/scan/scan.ts'
 import { compileVectorScan } from '../../sql/executor/vector/vector-scan.ts'
@@ -15,7 +15,7 @@ const all = new Later(async () => {
 export function registerTableOperators(): void {
   registerCompiler(['seq-scan', 'index-scan', 'bitmap-scan'], compileScan as ScanCompiler)
   registerCompiler(['vector-scan'], compileVectorScan as ScanCompiler)
-  registerCompiler(['insert', 'update', 'delete', 'merge', 'lock-rows'], () => {
+  registerCompiler(['nearest-scan', 'insert', 'update', 'delete', 'merge', 'lock-rows'], () => {
     throw new Error(`the operators are ${String(all.value)}`)
   })
 }
