@@ -3,11 +3,10 @@
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { LANGUAGE } from '../catalog/languages.ts'
 import type { Pause } from '../executor/operator.ts'
-import { cannotWait } from '../executor/suspend.ts'
 import type { Backend } from '../session/backend.ts'
 import { RecordValue, type Value } from '../types/value.ts'
 import { runPlpgsqlProcedure } from './plpgsql/functions.ts'
-import { ownWork } from './plpgsql/queries.ts'
+import { ownWork, refuseToWait } from './plpgsql/queries.ts'
 import { checkExecute, keepingScope } from './rights.ts'
 import { runSqlProcedure } from './sql-language.ts'
 
@@ -20,7 +19,7 @@ export function* runProcedure(
 ): Generator<Pause, Value, undefined> {
   checkExecute(session, row)
   if (row.language === LANGUAGE.plpgsql) return yield* runPlpgsqlProcedure(session, row, args, isTop)
-  if (session.mustAnswer) throw cannotWait()
+  if (session.mustAnswer) yield* refuseToWait()
   const out = yield* ownWork(session, Promise.resolve(keepingScope(session, () => runSqlProcedure(session, row, args))))
   if (out === undefined) return null
   const types = (row.allArgTypes ?? []).filter((_, i) => 'ob'.includes(row.argModes![i]!))

@@ -49,3 +49,11 @@ select is_called from calls;
     expect(text).toContain('is_called\nf\n')
   },
 )
+
+test('an EXCEPTION clause does not hide the refusal', async () => {
+  const text =
+    await answers(`create function make() returns int language plpgsql as $$ begin create table made (); return 1; exception when others then return -1; end $$;
+select array_agg(make() order by g) from generate_series(1, 1) g;
+`)
+  expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')
+})

@@ -331,7 +331,7 @@ export function* utilityRows(
   if ('CopyStmt' in node && node.CopyStmt.filename === undefined)
     throw sqlError('0A000', 'cannot COPY to/from client in PL/pgSQL')
   // Once begun, it would go on after its statement has failed.
-  if (session.mustAnswer && !AT_ONCE.has(utility.tag)) throw cannotWait()
+  if (session.mustAnswer && !AT_ONCE.has(utility.tag)) yield* refuseToWait()
   const rows: Row[] = []
   let fields: readonly Field[] = []
   const sink = {
@@ -373,4 +373,10 @@ export function* ownWork<T>(session: Backend, promise: Promise<T>): Generator<Pa
     if (done) return value
     yield new OwnWork(value.promise)
   }
+}
+
+/** The caller refuses the pause, so that no EXCEPTION clause takes it for a failure of the statement itself. */
+export function* refuseToWait(): Generator<Pause, never, undefined> {
+  yield new OwnWork(Promise.resolve())
+  throw cannotWait()
 }
