@@ -176,9 +176,12 @@ function bodyOf(row: FunctionRow): FunctionBody | undefined {
     },
   }
 }
-/** An evaluation that was given up and is repeated (types/calls.ts) must get the same from these, and not have them act again. */
+/**
+ * An evaluation that was given up and is repeated (types/calls.ts) must get the same from these, and not have them act again.
+ * set_config does act again: what stands behind it in the row reads the setting anew.
+ */
 const DRAWN =
-  /^((next|curr|set)val3?_oid|lastval|drandom|setseed|set_config_by_name|clock_timestamp|timeofday|gen_random_uuid|uuid_generate_v4|be_lo\w+)$/
+  /^((next|curr|set)val3?_oid|lastval|pg_sequence_last_value|drandom|setseed|clock_timestamp|timeofday|gen_random_uuid|uuid_generate_v4|be_lo\w+)$/
 
 function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
   if (body === undefined || body.kind === 'set') return body

@@ -49,7 +49,10 @@ select array_agg(both_of(id) order by id) from chain;
 select count(*) from log;
 -- Built-in functions act once, and answer the same, before a call that stops.
 select currval('numbers'), nextval('numbers'), slow(g) from generate_series(1, 2) g;
-set app.trace = '';
-select set_config('app.trace', current_setting('app.trace') || g, false), slow(g) from generate_series(1, 3) g;
+select coalesce(current_setting('app.first', true), set_config('app.first', '7', false)), slow(g) from generate_series(1, 2) g;
+select set_config('app.b', 'a', false), current_setting('app.b'), set_config('app.b', 'b', false), slow(1);
 select lo_from_bytea(90000 + g, 'a'), slow(g), lo_unlink(90000 + g), slow(g) from generate_series(1, 2) g;
 select bool_and(case when gen_random_uuid()::text < '8' then noted(0, 1) = 1 else noted(0, 2) = 2 end) from generate_series(1, 30);
+select case when pg_sequence_last_value('numbers') < 100 then setval('numbers', 100) end, slow(g) from generate_series(1, 2) g;
+select case when (select last_value from numbers) < 200 then setval('numbers', 200) end, slow(1);
+select case when (select last_value + g from numbers) < 300 then setval('numbers', 300) end, slow(g) from generate_series(1, 2) g;
