@@ -79,6 +79,8 @@ export type Alteration =
   /** Its type prints the same value in another way. Of a set, the note before has the row as it was. */
   | { readonly kind: 'respelled'; readonly column: string; readonly value: string | null }
   | { readonly kind: 'dropped'; readonly column: string }
+  /** A peer may still have whatever was dropped. `column` is empty. */
+  | { readonly kind: 'kept'; readonly column: string }
   /** Under the name of one that was dropped. */
   | { readonly kind: 'added'; readonly column: string; readonly value: string | null }
 
@@ -127,6 +129,7 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
 function alter(draft: Draft, alteration: Alteration, rules: Rules, before: Values | undefined): void {
   const { kind, column } = alteration
   if (kind === 'dropped') markDropped(draft, column)
+  else if (kind === 'kept') draft.remove(draft.writes.filter((write) => write.column.startsWith(DROPPED)))
   else if (kind === 'added') renew(draft, column, alteration.value)
   else if (kind !== 'respelled') convert(draft, alteration, rules)
   else if (rules.get(column) !== 'set' || !respellSet(draft, column, before?.get(column), alteration.value))

@@ -21,10 +21,11 @@ export function withKeyOrder(copy: Copy, before: Copy, key: readonly string[], a
   return draft.copy
 }
 
-/** Whether the row was written with one of the key's columns in another place. Other names alone do no harm. */
+/** Whether the row was written with the key's columns in another order. Other names say nothing: they may have been renamed. */
 export const hasOtherKeyOrder = ({ history }: Copy, key: readonly string[]): boolean =>
   history.writes.some(({ column }) => {
     if (!column.startsWith(KEYED)) return false
     const names = column.slice(KEYED.length).split(',')
-    return key.map(encodeURIComponent).some((name, i) => names.includes(name) && names[i] !== name)
+    const own = key.map(encodeURIComponent)
+    return own.every((name) => names.includes(name)) && own.some((name, i) => names[i] !== name)
   })

@@ -19,6 +19,8 @@ export interface Hello {
   readonly writer: string
   /** Whom the caller means to reach. */
   readonly to?: string
+  /** It removes the mark of a dropped column that it still has (copy.ts). Earlier releases do not. */
+  readonly heedsDrops?: boolean
 }
 export interface SentRow {
   readonly table: string

@@ -56,7 +56,7 @@ export function noteOf({ operation, columns, found, at }: StoredNote): Note {
       ? { kind, column, to: detail }
       : kind === 'converted'
         ? { kind, column, factor: detail, value }
-        : kind === 'dropped'
+        : kind === 'dropped' || kind === 'kept'
           ? { kind, column }
           : { kind, column, value }
   return { operation, at, alteration }

@@ -7,7 +7,17 @@
 import { backoffMs } from '../../replication/sync/delivery.ts'
 import { type Hello, type Level, type Message, readHistory, VERSIONS } from '../../replication/sync/message.ts'
 import type { Identity, Ledger } from './ledger.ts'
-import { forget, greet, levelWith, prepareBatch, type Remote, readyRows, remember, takeAck } from './links.ts'
+import {
+  forget,
+  greet,
+  levelWith,
+  prepareBatch,
+  type Remote,
+  readyRows,
+  remember,
+  takeAck,
+  takeBackDrops,
+} from './links.ts'
 import { receiveRows, recordLocal, retryBlocked, retryDue } from './merging.ts'
 import { type ClientOptions, Peer } from './options.ts'
 import type { TickResult } from './reports.ts'
@@ -123,7 +133,7 @@ export class Exchange {
   #hello(): Hello {
     const { id, writer } = this.#identity
     if (id === null) throw new SyncError('no_node_id', 'this node has no id yet')
-    return { type: 'hello', versions: VERSIONS, node: id, writer }
+    return { type: 'hello', versions: VERSIONS, node: id, writer, heedsDrops: true }
   }
 
   #checked(message: Message): Remote {
@@ -136,7 +146,7 @@ export class Exchange {
     if (node === id || (this.#connectionTo(node)?.writer ?? writer) !== writer)
       throw new SyncError('refused', `two nodes have the id ${node}`)
     if (to !== undefined && to !== id) throw new SyncError('refused', `${id} answers there, not ${to}`)
-    return { node, writer }
+    return { node, writer, heedsDrops: message.heedsDrops === true }
   }
 
   #serve(line: Line, remote: Remote): void {
@@ -173,6 +183,7 @@ export class Exchange {
       case 'ack': {
         const goesOn = this.#options.syncIntervalMs > 0 || connection.isAwaited
         const batch = await ledger.step(async (step) => {
+          if (!connection.heedsDrops) await takeBackDrops(step, connection, message.upTo)
           await takeAck(step, connection, message.upTo)
           return goesOn ? (await prepareBatch(step, connection)).batch : undefined
         })

@@ -1,4 +1,5 @@
 /** How far each peer is (replication/sync/delivery.ts), kept in `alopex_sync.peers`; and with that, the stages of the outbox's entries. */
+
 import {
   acknowledge,
   HISTORY_BYTES_MAX,
@@ -9,6 +10,7 @@ import {
   NEW_LINK,
   nextBatch,
 } from '../../replication/sync/delivery.ts'
+import { DROPPED } from '../../replication/sync/history.ts'
 import { BATCH_ROWS_MAX, type Level, type Message } from '../../replication/sync/message.ts'
 import { idOf, OF_ROWS, overRows, type RowName, readCopies } from './books.ts'
 import type { Step } from './ledger.ts'
@@ -19,6 +21,7 @@ import { BUSY } from './row.ts'
 export interface Remote {
   readonly node: string
   readonly writer: string
+  readonly heedsDrops: boolean
 }
 
 export interface Sending {
@@ -142,4 +145,14 @@ async function advancing<T>(step: Step, change: () => Promise<T>): Promise<T> {
     rows,
   )
   return result
+}
+
+/** Before takeAck. A peer that cannot say whether it still has a dropped column is taken to have it, so that its values stay. */
+export async function takeBackDrops({ sql }: Step, { node }: Remote, upTo: number): Promise<void> {
+  await sql.execute(
+    `INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
+     SELECT table_name, key, 'check', '{kept,""}' FROM alopex_sync.rows
+     WHERE sequence > (SELECT acknowledged FROM alopex_sync.peers WHERE id = $1) AND sequence <= $2 AND strpos(history, $3) > 0`,
+    [node, upTo, `["${DROPPED}`],
+  )
 }

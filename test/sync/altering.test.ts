@@ -1,8 +1,10 @@
 /** DDL on tables that sync: each peer runs it for itself, and it takes back nothing that anybody wrote. */
+
 import { setTimeout } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { Step } from '../../server/sync/ledger.ts'
 import { Client, ClientOptions } from '../../server/sync/sync.ts'
+import { Line } from '../../server/sync/transport.ts'
 import { agreed, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 const rowsOf = async (nodes: readonly Node[], table = 't'): Promise<string> =>
@@ -283,7 +285,9 @@ test.each(['late', 'by an earlier release', 'during a step'])('a label is rename
 
 test('a label in a key keeps its name', async () => {
   const [a, b] = await pair(`${ENUM}; CREATE TABLE t (id e PRIMARY KEY) WITH (alopex.sync = on)`)
-  for (const text of [`INSERT INTO t VALUES ('open')`, `UPDATE t SET id = 'done'`]) {
+  await a.sql(`INSERT INTO t VALUES ('open')`)
+  await inSync(a)
+  for (const text of ['SELECT', `UPDATE t SET id = 'done'`]) {
     await a.sql(text)
     await expect(a.sql(RENAME)).rejects.toMatchObject({ code: '0A000' })
     await inSync(a)
@@ -368,4 +372,49 @@ test('a key is not read in another order', async () => {
     expect(await warningsOf(node, rekey('k, id'))).toEqual([expect.stringContaining('other keys')])
   expect((await a.wait()).error().code).toBe('unapplied')
   expect(await rowsOf([a, b])).toBe('(1,2) (3,4)')
+})
+
+test('a label is renamed in a key that no tick has seen', async () => {
+  const [a, b] = await pair(
+    `CREATE TYPE e AS ENUM ('a'); CREATE TABLE t (id e PRIMARY KEY, v e) WITH (alopex.sync = on)`,
+  )
+  await inSync(a)
+  await a.sql(`INSERT INTO t VALUES ('a', 'a')`)
+  await onAll([a, b], `ALTER TYPE e RENAME VALUE 'a' TO 'z'`)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(z,z)')
+})
+
+test("a key's column may take the name of another", async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int, sub int, v int, PRIMARY KEY (id, sub)) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t VALUES (1, 2, 0)')
+  await inSync(a)
+  const changes = ['RESET (alopex.sync)', 'RENAME id TO parent', 'RENAME sub TO id', 'SET (alopex.sync = on)']
+  await onAll([a, b], changes.map((change) => `ALTER TABLE t ${change}`).join(';'))
+  await a.sql('UPDATE t SET v = 3')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,2,3)')
+})
+
+test('a column that stays here takes nothing from peers', async () => {
+  const [a, b] = await filledPair()
+  await b.sql(
+    `ALTER TABLE t DROP v; ALTER TABLE t SET (alopex.sync_except = v); ALTER TABLE t ADD v text DEFAULT 'own'`,
+  )
+  await inSync(b)
+  expect(await rowsOf([a])).toBe('(1,old,10,{1}) (2,old,10,{1})')
+})
+
+test('a peer of an earlier release is taken to have a dropped column still', async () => {
+  const { send } = Line.prototype
+  const spy = vi.spyOn(Line.prototype, 'send').mockImplementation(function (this: Line, message) {
+    return send.call(this, message.type === 'hello' ? { ...message, heedsDrops: false } : message)
+  })
+  onTestFinished(() => spy.mockRestore())
+  const [a, b] = await filledPair()
+  await onAll([a, b], DROP)
+  await a.wait()
+  await onAll([a, b], ADD)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,old,10,{1}) (2,old,10,{1})')
 })

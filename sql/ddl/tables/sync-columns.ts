@@ -62,6 +62,7 @@ export async function noteNewColumn(ddl: Ddl, table: RelationRow, column: Column
 
 /** For the rows in which a column of that name was dropped. `value` is SQL. */
 async function noteAdded(ddl: Ddl, table: RelationRow, column: string, value: string): Promise<void> {
+  if (declarationOf(table)!.except.includes(column)) return
   const [name, , ...key] = argumentsOf(table)!
   const ofTable = `table_name = ${quoteLiteral(name!)}`
   const written = (of: string): string =>

@@ -63,7 +63,7 @@ async function requireKeysKept(
     BEGIN
     IF EXISTS (SELECT FROM (SELECT ${keyText(key)} FROM ONLY ${fullName(ddl, table)} UNION ALL
       SELECT key FROM alopex_sync.outbox WHERE table_name = ${quoteLiteral(name!)} AND stage = 'new' AND operation = 'delete'
-    ) AS keys (key) WHERE ${changes}) THEN
+    ) AS keys (key) WHERE ${changes} AND key IN (SELECT key FROM alopex_sync.rows WHERE table_name = ${quoteLiteral(name!)})) THEN
       RAISE 'cannot change the primary key of "%" while it syncs', ${quoteLiteral(table.name)}
         USING ERRCODE = '0A000', HINT = '${hint}';
     END IF; END`
