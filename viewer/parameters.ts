@@ -5,7 +5,7 @@ const VECTORS: ReadonlySet<number | undefined> = new Set([OID.vector, OID.halfve
 
 export function textOf(value: unknown, type: number | undefined): string | null {
   if (value === null || value === undefined) return null
-  if (value instanceof Date) return value.toISOString()
+  if (value instanceof Date) return instantOf(value)
   if (value instanceof Uint8Array) return `\\x${Buffer.from(value).toString('hex')}`
   if (Array.isArray(value) || ArrayBuffer.isView(value)) {
     const items = Array.from(value as unknown as ArrayLike<unknown>)
@@ -18,4 +18,10 @@ function elementOf(value: unknown): string {
   if (Array.isArray(value)) return textOf(value, undefined)!
   const text = textOf(value, undefined)
   return text === null ? 'NULL' : `"${text.replaceAll(/["\\]/g, '\\$&')}"`
+}
+
+function instantOf(date: Date): string {
+  const year = date.getUTCFullYear()
+  const text = date.toISOString().replace(/^[+-]?\d+/, String(year > 0 ? year : 1 - year).padStart(4, '0'))
+  return year > 0 ? text : `${text} BC`
 }

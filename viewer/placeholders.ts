@@ -4,15 +4,15 @@
  *     WHERE category = ? AND tags ?? 'new'   →   WHERE category = $1 AND tags ? 'new'
  */
 
-/** What is no plain SQL: strings, names, comments, and the bodies between dollars. */
+/** What is no plain SQL: strings, names, comments (two deep), and the bodies between dollars. */
 const QUOTED =
-  /\be'(?:[^'\\]|''|\\[\s\S])*'|'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*[\s\S]*?\*\/|\$([A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$[\s\S]*?\$\1\$|\$\d+|\?\??/gi
+  /\be'(?:[^'\\]|''|\\[\s\S])*'|'(?:[^']|'')*'|"(?:[^"]|"")*"|--[^\n]*|\/\*(?:\/\*(?:[^*]|\*(?!\/))*\*\/|[^*/]|\*(?!\/)|\/(?!\*))*\*\/|[a-z_\u0080-\uffff][\w$\u0080-\uffff]*|\$([A-Za-z_\u0080-\uffff][\w\u0080-\uffff]*)?\$[\s\S]*?\$\1\$|\$\d+|\?\??/gi
 
 export function numbered(text: string, hasValues: boolean): string {
   const parts = [...text.matchAll(QUOTED)]
   const isParameter = hasValues && !parts.some(([part]) => /^\$\d/.test(part))
   let count = 0
-  return text.replaceAll(QUOTED, (part: string) =>
-    part === '??' ? '?' : part === '?' && isParameter ? `$${++count}` : part,
+  return text.replaceAll(QUOTED, (part: string, _: unknown, at: number) =>
+    part === '??' ? '?' : part === '?' && isParameter ? `${/\w/.test(text[at - 1] ?? '') ? ' ' : ''}$${++count}` : part,
   )
 }

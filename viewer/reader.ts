@@ -3,9 +3,11 @@
  * loaded, and the query run again (storage/engine/snapshot.ts). A miss fails its transaction and its cursor like any error, so the
  * statements that have led to them are run again too.
  */
+
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import type { Field, Session, Sink } from '../sql/session/session.ts'
 import { sqlError } from '../sql/types/error.ts'
+import type { CallContext } from '../sql/types/function.ts'
 import type { Row } from '../sql/types/value.ts'
 import {
   openSnapshotEngine,
@@ -17,6 +19,7 @@ import { systemClock } from '../storage/keys/clock.ts'
 import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
 import type { Answer, Column } from './answer.ts'
+import { Chance } from './chance.ts'
 import { textOf } from './parameters.ts'
 
 /** Something of which parts are loaded when a run has missed them. */
@@ -43,6 +46,7 @@ export class SnapshotReader {
   readonly #parts: readonly Loaded[]
   readonly #database: EmbeddedDatabase
   readonly #session: Session
+  readonly #chance: Chance
   /** What has made the open transaction, the cursors and the prepared statements. */
   #journal: Asked[] = []
   #last: Promise<unknown> = Promise.resolve()
@@ -51,6 +55,7 @@ export class SnapshotReader {
     this.#engine = engine
     this.#parts = parts
     this.#database = database
+    this.#chance = new Chance(session.typeContext as CallContext)
     this.#session = session
   }
 
@@ -111,7 +116,8 @@ export class SnapshotReader {
     let hasFailed = true
     try {
       const answer = await whole(this.#parts, async () => {
-        if (runs++ > 0 && leavesState) await this.#restore()
+        if (runs > 0 && leavesState) await this.#restore()
+        this.#chance.beginRun(runs++ === 0)
         return await this.#run(text, values)
       })
       hasFailed = false

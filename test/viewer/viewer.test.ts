@@ -255,6 +255,22 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     expect(await inPage(TOTAL, '/damaged.alopex')).toEqual([['1485000']])
   }, 60_000)
 
+  test('a ? beside words, comments and dollars, for a day before Christ', async () => {
+    const text = "SELECT /* /* ? */ ? */ ?::timestamptz::date::text AS a$1, e'?' AS b LIMIT?"
+    const rows = await inPage(`return await viewer.query("${text}", [new Date(Date.UTC(-43, 2, 15, 12)), 1])`)
+    expect(rows).toEqual([{ a$1: '0044-03-15 BC', b: '?' }])
+  }, 60_000)
+
+  test('a random row does not depend on what is loaded', async () => {
+    const [cold, warm] = (await inPage(`const drawn = [[], []]
+      for (const ids of drawn) {
+        await viewer.query('SELECT setseed(0.5)')
+        while (ids.length < 5) ids.push(await viewer.query('SELECT id FROM products WHERE id = (SELECT ceil(random() * 30000)::int)'))
+      }
+      return drawn`)) as unknown[]
+    expect(cold).toEqual(warm)
+  }, 60_000)
+
   test('without values, ? and ?? are both the operator', async () => {
     const text = "SELECT tags ?? 'new', tags ? 'new', '??' FROM products WHERE id = 2"
     expect(await inPage(`return (await viewer.table("${text}")).rows`)).toEqual([['t', 't', '??']])
