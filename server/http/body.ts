@@ -32,7 +32,9 @@ function decoded(body: Buffer, charset: string): string {
   // Without a mark that says otherwise, Node takes UTF-16 for little-endian.
   const label = charset === 'utf-16' && body[0] === 0xfe ? 'utf-16be' : charset
   try {
-    return new TextDecoder(label, { fatal: true }).decode(body)
+    const decoder = new TextDecoder(label, { fatal: true })
+    // In one call Node 20 reads windows-1252 as Latin-1, which is right only where that was named.
+    return decoder.decode(body, { stream: charset.endsWith('1252') }) + decoder.decode()
   } catch (error) {
     if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
     throw sqlError('22021', `the body is not ${charset}`)

@@ -103,6 +103,7 @@ test('a body is read as its headers say, or refused', async () => {
   }
   const wide = Buffer.from('\ufeff["é"]', 'utf16le')
   expect(await stored(Buffer.from('café', 'latin1'), 'text/plain; charset=ISO-8859-1')).toBe('café')
+  expect(await stored(Buffer.of(0x80, 0x93), 'text/plain; charset=windows-1252')).toBe('€“')
   expect(await stored(wide, 'text/plain;charset="utf-16"')).toBe('["é"]')
   expect(await stored(Buffer.from(wide).swap16(), 'application/json; charset=utf-16')).toEqual(['é'])
   expect(await stored(Buffer.from('\ufeff["é"]'), 'application/json; charset=iso-8859-1')).toEqual(['é'])
