@@ -58,6 +58,16 @@ test('a live query goes on when its columns change', async () => {
   expect((await rows.next()).value).toEqual([{ a: 1, b: 2 }])
 })
 
+test('a live query follows the roles that its policies ask for', async () => {
+  const db = await open()
+  await db.execute(`CREATE ROLE clerk; CREATE TABLE t AS SELECT 1 AS a; ALTER TABLE t ENABLE ROW LEVEL SECURITY;
+    GRANT SELECT ON t TO clerk; CREATE VIEW v AS TABLE t; ALTER VIEW v OWNER TO clerk`)
+  const rows = db.live('TABLE v')
+  expect((await rows.next()).value).toEqual([])
+  await db.execute('ALTER ROLE clerk BYPASSRLS')
+  expect((await rows.next()).value).toEqual([{ a: 1 }])
+})
+
 test('a table with vectors', async () => {
   const db = await open()
   await db.execute('CREATE TABLE docs (id TEXT, vec VECTOR(3))')

@@ -10,6 +10,7 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { catalogSpan, databaseSpan, rowKeyPrefix } from '../../../storage/keys/map.ts'
+import { NO_DATABASE } from '../../catalog/builtin/bootstrap.ts'
 import { readsTables } from '../../executor/expression/functions.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
@@ -28,6 +29,8 @@ export function follow(session: Backend, name: string): void {
   stopsOf(session).get(name)?.()
   const prefixes = [
     catalogSpan(session.databaseOid).from,
+    // Roles decide what policies show.
+    catalogSpan(NO_DATABASE).from,
     ...(callsRoutine || callsOne(query, reading)
       ? [databaseSpan(session.databaseOid).from]
       : rowPrefixes(session, new Set([...relationsUsed, ...planned.reads]))),
