@@ -1,5 +1,5 @@
 /**
- * The simple protocol: one string with any number of statements. A single statement whose literals can be lifted out shares
+ * The simple protocol: one string with any number of statements. A statement whose literals can be lifted out shares
  * its plan with every other that differs in them alone; several statements share one implicit transaction.
  */
 
@@ -12,7 +12,7 @@ import { hasPartialIndex, isLong } from './fitted-plans.ts'
 import { decline, type Lifted, readsLiteralByColumn } from './lift.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
-import { shapeOf } from './shape.ts'
+import { shapeOf, TEXT_MAX } from './shape.ts'
 import {
   hasVectorIndex,
   makeStatement,
@@ -24,6 +24,7 @@ import {
 
 /** Statements that end the implicit transaction wherever they stand in the string. */
 const IMPLICIT_END = new Set(['TransactionStmt'])
+const SEEN_MAX = 64
 
 /** A statement and the values of its lifted literals; undefined: it has to run as it was written. */
 interface Read {
@@ -31,8 +32,13 @@ interface Read {
   readonly parameters: readonly Value[] | undefined
 }
 
+/** At its own place, when the statement runs as it was written. Class 57 is an order to stop, which is heard only once. */
+const comesAgain = (error: unknown): boolean => error instanceof SqlError && !error.code.startsWith('57')
+
 export class SimpleQuery {
   readonly #session: Backend
+  /** Texts and shapes that have stood among others lately. */
+  readonly #seen = new Set<string>()
 
   constructor(session: Backend) {
     this.#session = session
@@ -81,7 +87,7 @@ export class SimpleQuery {
         const { node, text } = parsed[i]!
         const isLast = i === parsed.length - 1
         if (i > 0) this.#session.startTimeout()
-        const waiting = this.#runSimple(makeStatement(node, text, sql, []), sink, isLast)
+        const waiting = this.#amongSeveral(makeStatement(node, text, sql, []), sink, isLast)
         if (waiting instanceof Promise) return isLast ? waiting : waiting.then(() => goOn(i + 1, began))
         if (!isLast && stretchOver(began)) return this.#session.waits.turn().then(() => run(i + 1))
       }
@@ -90,6 +96,59 @@ export class SimpleQuery {
     const goOn = (at: number, began: number): MaybePromise<void> =>
       stretchOver(began) ? this.#session.waits.turn().then(() => run(at)) : run(at, began)
     return run(0)
+  }
+
+  /** With the plan that it would have on its own. Whatever keeps it from having one is told at its place in the whole string. */
+  #amongSeveral(written: Statement, sink: Sink, isLast: boolean): MaybePromise<void> {
+    const { transaction, runner, settings } = this.#session
+    if (!written.isQuery || written.text.length > TEXT_MAX || !settings.live.standardStrings)
+      return this.#runSimple(written, sink, isLast)
+    this.#session.checkFailed(written)
+    this.#session.ensureTransaction(written.tag)
+    transaction.refreshCatalog()
+    const run = (read: Read | undefined): MaybePromise<void> =>
+      read?.parameters === undefined
+        ? this.#runSimple(written, sink, isLast)
+        : this.#runSimpleWith(read.statement, read.parameters, sink, isLast)
+    const read = runner.restartable(() => this.#readKept(written.text))
+    return read instanceof Promise ? read.then(run) : run(read)
+  }
+
+  #readKept(text: string): Read | undefined {
+    const { cache } = this.#session.path()
+    const shape = shapeOf(text)
+    let lifted = shape && cache.shapes.find(shape)
+    let statement = cache.simple.get(text)
+    if (shape !== undefined && (lifted ?? statement) === undefined) {
+      const node = this.#parsedIfSeen(shape.key, text)
+      lifted = node && cache.shapes.lift(shape, node, text, this.#session.catalog.version)
+    }
+    if (lifted !== undefined) return this.#readLifted(lifted)
+    if (statement === undefined) {
+      const node = this.#parsedIfSeen(text, text)
+      if (node === undefined) return undefined
+      cache.keepSimple(text, (statement = makeStatement(node, text, text, [])))
+    }
+    try {
+      prepareQuery(this.#session, statement, false)
+      return { statement, parameters: [] }
+    } catch (error) {
+      if (!comesAgain(error)) throw error
+      return undefined
+    }
+  }
+
+  /** What is kept has to be parsed on its own, which is wasted on the statements of a script that come only once. */
+  #parsedIfSeen(key: string, text: string): ParsedStatement['node'] | undefined {
+    if (this.#seen.delete(key)) {
+      const parsed = parseQuery(text)
+      if (!(parsed instanceof Promise)) return parsed[0]!.node
+      // The grammar is being loaded anew. The statement runs as it was parsed before.
+      parsed.catch(() => {})
+    }
+    if (this.#seen.size >= SEEN_MAX) this.#seen.clear()
+    this.#seen.add(key)
+    return undefined
   }
 
   /** A statement whose literals became parameters. A literal that cannot be read fails as it stands in the text. */
@@ -119,9 +178,7 @@ export class SimpleQuery {
         if (isLong(statement.prepared ?? prepared)) parameters = undefined
       }
     } catch (error) {
-      // The same error, at the literal's own place; anything else is one of the statement itself.
-      // Class 57 is an order to stop, which is heard only once.
-      if (!(error instanceof SqlError) || error.code.startsWith('57')) throw error
+      if (!comesAgain(error)) throw error
     }
     return { statement, parameters }
   }

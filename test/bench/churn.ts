@@ -21,4 +21,10 @@ export const CHURN = [
     tables: 'create table bench_churn as select name, 0 as count from generate_series(1, 10) name',
     script: '\\set name random(1, 10)\nupdate bench_churn set count = count + 1 where name = :name;',
   },
+  {
+    name: 'a transaction of five statements in one string',
+    tables: `create table bench_churn (id int primary key, count int); insert into bench_churn select generate_series(1, 10000), 0`,
+    script: `\\set id random(1, 10000)
+      begin\\; set local app.tenant = :id\\; select count from bench_churn where id = :id\\; update bench_churn set count = count + 1 where id = :id\\; commit;`,
+  },
 ] as const

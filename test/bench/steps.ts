@@ -181,7 +181,8 @@ function churn(plan: Plan): Step[] {
       async prepare({ server }) {
         await sql(server, 'drop table if exists bench_churn', tables, 'analyze bench_churn')
       },
-      run: ({ server }) => tps(plan, server, ['-M', 'prepared', '-f', file, ...clients(4)]),
+      run: ({ server }) =>
+        tps(plan, server, ['-M', script.includes('\\;') ? 'simple' : 'prepared', '-f', file, ...clients(4)]),
     }
   })
 }

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseQuery } from '../../sql/parser/parser.ts'
 import { ShapeCache } from '../../sql/session/lift.ts'
 import type { Field, Session, Sink } from '../../sql/session/session.ts'
-import { shapeOf } from '../../sql/session/shape.ts'
+import { shapeOf, TEXT_MAX } from '../../sql/session/shape.ts'
 import type { SqlError } from '../../sql/types/error.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
@@ -89,6 +89,10 @@ async function same(sql: string): Promise<void> {
   expect(await ask(sql), sql).toBe(plain)
   // Once more, from the cache.
   expect(await ask(sql), sql).toBe(plain)
+  // Among others it is kept when it comes again, unless it is long.
+  const among = await ask(`select 'é'; ${sql} /*${' '.repeat(TEXT_MAX)}*/`)
+  for (const end of ['', '', '', ' /**/', ' /**/', ' /**/'])
+    expect(await ask(`select 'é'; ${sql}${end}`), sql).toBe(among)
 }
 
 const COLUMNS = [
@@ -381,3 +385,11 @@ test.each([
   "select a from t where 's1 ' in (c, s) order by a",
   "select a from t where s::int = 1 or 'all' = 'all' order by a",
 ])('a literal is no parameter in %s', same)
+
+test('statements that come again in one string follow what stands between them', async () => {
+  const thrice = "select v from again where v = '01'; table again;".repeat(3)
+  const lines = await rolledBack(`create table again as select 1 as v; ${thrice}
+    alter table again alter v type text; ${thrice}
+    create schema other; set local search_path = other; create table again as select '01' as v from generate_series(1, 2); ${thrice}`)
+  expect(lines.match(/(?<=SELECT )\d/g)!.join('')).toBe('1' + '111111' + '010101' + '2' + '222222')
+})
