@@ -5,9 +5,10 @@
  * The same of the expressions that indexes hold.
  */
 
+import type { Oid } from '../../storage/keys/brand.ts'
 import { relationSpan } from '../access/keys.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
-import type { ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
+import type { Catalog, ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import { constantFold } from '../executor/expression/evaluate.ts'
 import type { Expression } from '../plan/expression.ts'
 import { nodesOf, replaceVars } from '../plan/walk.ts'
@@ -39,14 +40,14 @@ export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly 
   const made: ColumnStatistics[] = []
   for (const [i, column] of columns.entries()) {
     const values = sample.map((row) => row[i]).filter((value) => value !== undefined)
-    made.push(withInterludes(() => columnStatistics(column, ddl.editor.type(column.type), values, count)))
+    made.push(withInterludes(() => columnStatistics(column, measuredType(ddl.editor, column.type), values, count)))
     if (sliceOver()) await ddl.session.waits.turn()
   }
   const expressions = only === undefined ? [] : [...(before?.expressions ?? [])]
   for (const expression of only === undefined ? indexedExpressions(ddl, table) : []) {
     const values = withInterludes(() => valuesOf(ddl, expression, columns, sample))
     if (values === undefined) continue
-    const type = ddl.editor.type(expression.type)
+    const type = measuredType(ddl.editor, expression.type)
     expressions.push({
       expression,
       statistics: withInterludes(() => columnStatistics({ number: 0 }, type, values, count)),
@@ -134,6 +135,19 @@ interface Run {
   readonly value: Value
   readonly count: number
   readonly isShown: boolean
+}
+
+/** A row type offers to compare whatever its fields are, and fails at one that has no order. */
+export function measuredType(catalog: Catalog, type: Oid): Type {
+  const isOrdered = (part: Oid): boolean => {
+    const { isArray, element, kind, relation } = catalog.typeRow(catalog.baseType(part))!
+    if (isArray) return isOrdered(element)
+    if (kind !== 'c') return catalog.type(part).compare !== undefined
+    return (catalog.relation(relation)?.columns ?? []).every((field) => field.dropped || isOrdered(field.type))
+  }
+  const own = catalog.type(type)
+  if (own.compare === undefined || isOrdered(type)) return own
+  return Object.create(own, { compare: { value: undefined }, hashKey: { value: undefined } }) as Type
 }
 
 /** `values`: of a sample, in the table's order. */

@@ -6,7 +6,7 @@ import { type Kv, PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import { layoutOf, rowReader } from '../access/row.ts'
 import type { Catalog, ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
-import { columnStatistics } from '../ddl/analyze.ts'
+import { columnStatistics, measuredType } from '../ddl/analyze.ts'
 import { withInterludes } from '../types/deadline.ts'
 import type { Value } from '../types/value.ts'
 
@@ -27,7 +27,7 @@ export function firstLook(
   column: ColumnRow,
   rows: number,
 ): ColumnStatistics {
-  const type = catalog.type(column.type)
+  const type = measuredType(catalog, column.type)
   const values = [false, true].flatMap((reverse) => valuesAtEnd(kv, catalog, table, column, reverse))
   // Nobody else is served in the middle of this.
   const seen = withInterludes(() => columnStatistics(column, type, values, Math.max(rows, values.length)), false)

@@ -1,0 +1,26 @@
+-- A row type with a field that has no order gets no statistics that need one.
+create type place as (name text, at point, more json);
+create domain known_place as place;
+create type trip as (stops place[]);
+create table t (id int primary key, p place, d known_place, a place[], r trip);
+insert into t select g, p, p, array[p], row(array[p])::trip from generate_series(1, 3000) g, (select ('x', '(1,2)', '{}')::place p) s;
+create index on t (id) where p is null;
+select count(*) from t join t u using (id) where t.p is not null and t.d is not null and u.a is not null and u.r is not null;
+analyze t;
+select attname, null_frac, histogram_bounds is null from pg_stats where tablename = 't' order by 1;
+select count(*) from t join t u using (id) where t.p is not null and u.a is not null;
+select id, p, count(*) from t group by id order by id limit 1;
+select sum((select count(*) from t u where u.id < 4 and (u.p).name = (t.p).name)) from t;
+select count(*) from t, lateral (select (t.p).at, t.a from generate_series(1, 2) offset 0) s;
+select count(*) from t where exists (select from t u where u.id = t.id + 1 and (u.p).at ~= (t.p).at);
+select count(*) from (select t.*, count(u.id) from t left join t u on u.id = t.id + 1 group by t.id) s where p::text <> '';
+select count(*) from (select id, p, a from t group by id, id % 2 order by id % 2 desc) s where p is not null;
+select count(*) from (select distinct on (id % 7) *, lag(p) over (order by id) from t) s;
+select count(*) from t where p::text = '(x,"(1,2)",{})'::place::text or coalesce(p, '(x,"(1,2)",{})') is null;
+create index on t (((p).name)) include (p, a);
+update t set p = p, a = a where id < 10;
+insert into t select * from t where id < 3 on conflict (id) do update set p = excluded.p;
+create materialized view m as table t;
+create unique index on m (id);
+refresh materialized view m;
+vacuum analyze t, m;
