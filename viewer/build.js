@@ -23,6 +23,7 @@ const FIRST = /^(pg_(aggregate|am|amop|amproc|authid|cast|class|collation|namesp
 /** Files of the engine that have a host in their place. Imported with a question mark behind their name, they are themselves. */
 const REPLACED = {
   'sql/parser/library.ts': 'grammar.ts',
+  'sql/parser/parser-thread.ts': 'parser-thread.ts',
   'sql/ddl/ddl.ts': 'ddl.ts',
   'sql/types/rare.ts': 'rare.ts',
   'sql/types/tsearch/snowball/stemmers.js': 'stemmers.ts',

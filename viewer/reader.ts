@@ -77,7 +77,11 @@ export class SnapshotReader {
       return await database.connect({
         user: database.superusers()[0]!.name,
         database: names.find((name) => !MAINTENANCE.has(name)) ?? 'postgres',
-        parameters: new Map(),
+        // Whatever the database has set, this is the only session that there will be.
+        parameters: new Map([
+          ['idle_session_timeout', '0'],
+          ['idle_in_transaction_session_timeout', '0'],
+        ]),
         clientAddress: undefined,
         clientPort: undefined,
         idleSink: undefined,

@@ -25,6 +25,8 @@ interface Answer {
   readonly to?: number
 }
 
+/** Characters from which on a text is parsed in a thread of its own: a shorter one takes some milliseconds. */
+export const LONG_TEXT = 32 * 1024
 /** Characters that are sent at once. */
 const PART = 1 << 19
 

@@ -15,7 +15,7 @@ import { queryOfAlterCluster } from './alter-cluster.ts'
 import { type Failure, type Grammar, openGrammar, readTree } from './grammar.js'
 import { disguiseLaterWords } from './later-words.js'
 import { compiled, factory, factoryFile } from './library.ts'
-import { ParserThread, type Tree } from './parser-thread.ts'
+import { LONG_TEXT, ParserThread, type Tree } from './parser-thread.ts'
 
 export interface ParsedStatement {
   readonly node: Node
@@ -74,8 +74,6 @@ const tooDeep = (): SqlError =>
     hint: 'Increase the configuration parameter "max_stack_depth" (currently 2048kB), after ensuring the platform\'s stack depth limit is adequate.',
   })
 
-/** Characters from which on a text is parsed in a thread of its own: a shorter one takes some milliseconds. */
-const LONG_TEXT = 32 * 1024
 const thread = new ParserThread({ factory: factoryFile, compiled })
 
 /** As `parse`, for texts of clients: a long one holds nobody else up. */

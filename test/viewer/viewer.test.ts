@@ -75,6 +75,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       create index on products (category);
       create table documents (id int primary key, embedding vector(4));
       create index on documents using hnsw (embedding vector_cosine_ops);
+      alter database alopex set idle_session_timeout = '1h';
       create extension fuzzystrmatch;
       create table places as select g as id, point(g, g) as at, chr(65279) || repeat('é', 50) as name from generate_series(1, 2000) g;
       create index on places using gist (at);
@@ -159,6 +160,8 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     ['SELECT ascii(name) FROM places WHERE id = 1', '65279'],
     ['SET work_mem = 64; SELECT count(*) FROM (SELECT DISTINCT md5(id::text) FROM products ORDER BY 1) s', '30000'],
     ['PREPARE p AS SELECT count(*) FROM products; BEGIN; EXECUTE p', '30000'],
+    ['SHOW idle_session_timeout', '0'],
+    ["SET idle_session_timeout = '1h'; SELECT 1", '1'],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
     ["SELECT (xpath('/a/@b', xmlelement(name a, xmlattributes(1 AS b))))[1]::text", '1'],
   ])(
@@ -168,6 +171,11 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     },
     60_000,
   )
+
+  test('a long text', async () => {
+    const rows = await inPage(`return await viewer.query("SELECT length('" + 'a'.repeat(100000) + "')")`)
+    expect(rows).toEqual([{ length: 100_000 }])
+  }, 60_000)
 
   test('transactions and cursors go on when more has to be loaded', async () => {
     const answers = await inPage(`

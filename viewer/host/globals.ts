@@ -23,3 +23,14 @@ export function setImmediate(run: () => void): { unref(): void } {
   return { unref() {} }
 }
 export const clearImmediate = (): void => {}
+
+/** With Node's `unref`. The browser takes it for its number. */
+const timer = (id: unknown): object => ({
+  valueOf: () => id,
+  unref() {
+    return this
+  },
+})
+export const setTimeout = (run: (...given: unknown[]) => void, ms?: number, ...given: unknown[]): object =>
+  timer(globalThis.setTimeout(run, ms, ...given))
+export const setInterval = (run: () => void, ms: number): object => timer(globalThis.setInterval(run, ms))
