@@ -1,7 +1,9 @@
 /** From one server to a cluster and back while clients go on; large commits; copies for replicas that come late. */
+
 import { readdirSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
+import { readIdentity } from '../../server/cluster/members/identity.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 
 test(
@@ -101,3 +103,19 @@ test(
   },
   LIMIT_MS,
 )
+
+test('two voters that are removed at once are both gone', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  for (const name of ['b', 'c']) await start(name, '--mode', 'replica', ...following(a))
+  await untilAnswer(a, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  // With the highest number among the removed already, neither has to note its own first.
+  await start('d', '--mode', 'read-replica', ...following(a))
+  await ask(a, "select alopex_node_remove('d')")
+  const clients = [await connect(a), await connect(a)]
+  await Promise.all(['b', 'c'].map((name, i) => clients[i]!.query('select alopex_node_remove($1)', [name])))
+  await expect.poll(() => readIdentity(a.folder)?.isAlone).toBe(true)
+  await a.stop()
+  await a.start()
+  expect(await ask(a, 'create table t ()')).toEqual([])
+})

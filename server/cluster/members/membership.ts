@@ -27,6 +27,8 @@ import type { Roster } from './roster.ts'
 /** How often the primary looks after its replicas. */
 export const LOOK_MS = 1000
 
+const ofAgreement = (): readonly MembersStep[] => [{ kind: 'update', node: CLUSTER }]
+
 export interface MembershipOptions {
   readonly roster: Roster
   readonly mesh: Mesh
@@ -103,7 +105,7 @@ export class Membership {
     // It is proposed again while another change is under way.
     if (names !== this.#toldInStep) this.#options.log.info(`replicas in step with this primary: ${names}`)
     this.#toldInStep = names
-    this.#propose([{ kind: 'update', node: CLUSTER }], agreementBytes({ ...agreement, inStep }))
+    this.#propose(ofAgreement(), agreementBytes({ ...agreement, inStep }))
   }
 
   #lookForVoters(): void {
@@ -157,9 +159,7 @@ export class Membership {
         hint: needsAll ? 'It is "cp" already, with the quorum "majority".' : undefined,
       })
     const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...changed() })
-    await this.#change([{ kind: 'update', node: CLUSTER }], wanted, () =>
-      wanted().equals(agreementBytes(this.#roster.agreement)),
-    )
+    await this.#change(ofAgreement, wanted, () => wanted().equals(agreementBytes(this.#roster.agreement)))
   }
 
   /** This one entry makes the cluster a distributed one: each node does the rest when it applies it, or starts (serving.ts). */
@@ -170,7 +170,7 @@ export class Membership {
     }
     const isDone = (): boolean => this.#roster.agreement.isDistributed === true
     // No witness comes in between.
-    const done = this.#joining.then(() => this.#change([{ kind: 'update', node: CLUSTER }], wanted, isDone))
+    const done = this.#joining.then(() => this.#change(ofAgreement, wanted, isDone))
     this.#joining = done.catch(() => {}) // its caller hears of it
     return done
   }
@@ -267,7 +267,7 @@ export class Membership {
       ...(isWitness && { isWitness }),
     })
     await this.#change(
-      [{ kind: 'learner', node: id }],
+      () => [{ kind: 'learner', node: id }],
       () => contact,
       () => this.#roster.group.members.learners.has(id),
     )
@@ -294,15 +294,18 @@ export class Membership {
       throw sqlError('55000', `"${name}" is the primary`, { hint: 'Switch over first.' })
     // It may come back without knowing, and must not be taken for a later node.
     await this.#change(
-      [{ kind: 'update', node: CLUSTER }],
+      ofAgreement,
       () => agreementBytes({ ...this.#roster.agreement, lastRemoved: node }),
       () => this.#roster.agreement.lastRemoved >= node,
     )
-    const steps: MembersStep[] = [{ kind: 'remove', node }]
-    // Of two voters each would need the other.
-    const left = [...this.#roster.group.members.voters].filter((voter) => voter !== node && voter !== this.#roster.self)
-    if (this.#roster.group.members.voters.has(node) && left.length === 1)
-      steps.push({ kind: 'learner', node: left[0]! })
+    // Another removal may come first, and a step for its node would bring that one back.
+    const steps = (): MembersStep[] => {
+      const { voters } = this.#roster.group.members
+      // Of two voters each would need the other.
+      const left = [...voters].filter((voter) => voter !== node && voter !== this.#roster.self)
+      const spare = voters.has(node) && left.length === 1 ? left : []
+      return [{ kind: 'remove', node }, ...spare.map((voter) => ({ kind: 'learner' as const, node: voter }))]
+    }
     await this.#change(
       steps,
       () => NO_DATA,
@@ -352,14 +355,14 @@ export class Membership {
     return address === undefined ? 'There is none at the moment.' : `It is at ${address}.`
   }
 
-  async #change(steps: readonly MembersStep[], data: () => Uint8Array, isDone: () => boolean): Promise<void> {
+  async #change(steps: () => readonly MembersStep[], data: () => Uint8Array, isDone: () => boolean): Promise<void> {
     for (let waited = 0; !isDone(); waited += 10) {
       if (this.#roster.group.logRole.kind !== 'leader')
         throw sqlError('25006', 'only the primary changes the nodes of a cluster', {
           hint: this.#primaryHint,
         })
       // Another change may be under way: it is asked for again.
-      if (waited % 500 === 0) this.#propose(steps, data())
+      if (waited % 500 === 0) this.#propose(steps(), data())
       if (waited > this.#options.clusterTimeoutMs()) throw sqlError('55000', 'the other nodes did not agree in time')
       await sleep(10)
     }

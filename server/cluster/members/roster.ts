@@ -107,7 +107,9 @@ export class Roster {
   get members(): Members {
     const contacts = this.contacts()
     const { members } = this.group
-    return { ...members, learners: new Set([...members.learners].filter((node) => !contacts.get(node)?.isForReads)) }
+    // One without a contact was removed: earlier releases brought it back when two removals overlapped.
+    const counts = (node: NodeId): boolean => contacts.has(node) && !contacts.get(node)!.isForReads
+    return { ...members, learners: new Set([...members.learners].filter(counts)) }
   }
   /** Those of them that have rows. */
   get holders(): Members {
