@@ -141,6 +141,7 @@ export class Recovery {
   tellLost(): void {
     const { folder, name, log, openEngine } = this.#options
     const { state, roster } = this.#parts
+    if (state.isClosing) return
     this.reported = this.reported
       .then(async () => {
         for (const aside of unreported(folder)) {
@@ -186,8 +187,10 @@ export class Recovery {
         state.courier = undefined
         await state.engine.close()
         await this.#copyFrom(primary, asideIn)
-        state.engine = openEngine()
+        if (!state.isClosing) state.engine = openEngine()
       })
+      // The next start goes on from what the folder has.
+      if (state.isClosing) return
       await openGroup()
       await roster.group.readBarrier()
       state.isCopying = false
@@ -214,7 +217,7 @@ export class Recovery {
   /** It may be opening its database in a new role, or be replaced meanwhile. */
   async #copyFrom(first: Contact, asideIn: string | undefined): Promise<void> {
     const { folder } = this.#options
-    for (let tries = 1, primary = first; ; tries++) {
+    for (let tries = 1, primary = first; !this.#parts.state.isClosing; tries++) {
       try {
         await copyAnew(addressOf(primary.address), folder, this.#parts.secret, primary.host !== undefined, asideIn)
         return
