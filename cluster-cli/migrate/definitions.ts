@@ -2,11 +2,13 @@
  * What a database is beside its rows, as the statements that make it again: all that an export has (server/transfer/schema.ts), and
  * whose things are, who may use them, and policies. Read twice, the two readings also tell whether somebody has run DDL.
  */
+
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { IS_USERS_ROUTINE, NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
+import { IS_SUPPORT, SUPPORT_OWNERS } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
 
@@ -27,16 +29,18 @@ export const OBJECTS = `(
   SELECT 1 AS turn, n.oid, 'SCHEMA' AS kind, quote_ident(nspname) AS name, nspowner AS owner, nspacl AS acl, true AS "isFree"
     FROM pg_namespace n WHERE ${USERS}
   UNION ALL SELECT 2, t.oid, 'TYPE', format('%I.%I', nspname, typname), typowner, typacl, true FROM ${TYPES}
-    AND (typtype IN ('e', 'd') OR (SELECT relkind = 'c' FROM pg_class WHERE oid = typrelid))
+    AND (typtype IN ('e', 'd') OR ${IS_SUPPORT.range('t.oid')} OR (SELECT relkind = 'c' FROM pg_class WHERE oid = typrelid))
   UNION ALL SELECT 3, c.oid, CASE relkind WHEN 'S' THEN 'SEQUENCE' ELSE 'TABLE' END, ${NAME}, relowner, relacl,
       relkind <> 'S' OR NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype IN ('a', 'i'))
     FROM ${RELATIONS} AND relkind IN ('r', 'p', 'v', 'm', 'S')
-  UNION ALL SELECT 4, p.oid, 'ROUTINE', p.oid::regprocedure::text, proowner, proacl, true FROM ${ROUTINES} AND prokind IN ('f', 'p')) o`
+  UNION ALL SELECT 4, p.oid, 'ROUTINE', p.oid::regprocedure::text, proowner, proacl, true FROM ${ROUTINES}
+    AND (prokind IN ('f', 'p') OR ${IS_SUPPORT.aggregate('p.oid')})) o`
 const roleName = (oid: string): string =>
   `CASE ${oid} WHEN 0 THEN 'PUBLIC' ELSE quote_ident(pg_get_userbyid(${oid})) END`
 const GRANTEE = `${roleName('grantee')} || CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END`
 
 const RIGHTS = [
+  ...SUPPORT_OWNERS,
   `SELECT format('ALTER %s %s OWNER TO %I', kind, name, pg_get_userbyid(owner)) FROM ${OBJECTS}
      WHERE "isFree" AND (kind, name, pg_get_userbyid(owner)) <> ('SCHEMA', 'public', 'pg_database_owner') ORDER BY turn, oid`,
   `SELECT format('ALTER STATISTICS %s.%I OWNER TO %I', stxnamespace::regnamespace, stxname, pg_get_userbyid(stxowner))
@@ -91,7 +95,12 @@ export function difference(then: Definitions, now: Definitions): string | undefi
     const known = new Set(others)
     return all.find((text) => !known.has(text))?.replaceAll(/\s+/g, ' ')
   }
-  const added = lacking(now.statements, then.statements)
+  // Earlier releases noted none of these. One that is new comes with whatever uses it.
+  const isNoted = (text: string): boolean => !/^(CREATE|ALTER) (COLLATION|TEXT SEARCH) /.test(text)
+  const added = lacking(
+    then.statements.every(isNoted) ? now.statements.filter(isNoted) : now.statements,
+    then.statements,
+  )
   if (added !== undefined) return `it now has ${added.slice(0, 300)}`
   const gone = lacking(then.statements, now.statements)
   if (gone !== undefined) return `it no longer has ${gone.slice(0, 300)}`

@@ -1,7 +1,9 @@
 /** Whatever a dump of a database shows, and a migration or an export does not carry, is named: each kind by a query that finds one of it. */
+
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS } from '../../server/transfer/changes/tables.ts'
 import { IS_MADE_AS_HEIR, NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
+import { IS_SUPPORT } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { OBJECTS, ROUTINES, TYPES } from './definitions.ts'
 
@@ -27,16 +29,16 @@ const NOT_CARRIED = {
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
-  aggregates: `${ROUTINES} AND prokind IN ('a', 'w')`,
-  'range types': `${TYPES} AND typtype = 'r'`,
+  aggregates: `${ROUTINES} AND prokind IN ('a', 'w') AND NOT ${IS_SUPPORT.aggregate('p.oid')}`,
+  'range types': `${TYPES} AND typtype = 'r' AND NOT ${IS_SUPPORT.range('t.oid')}`,
   'base and shell types': `${TYPES} AND typtype IN ('b', 'p') AND typcategory <> 'A'`,
   operators: made('pg_operator'),
   'operator classes': made('pg_opfamily'),
-  casts: made('pg_cast'),
-  collations: made('pg_collation'),
+  casts: `${made('pg_cast')} AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_cast'::regclass AND objid = o.oid AND deptype = 'i')`,
+  collations: `${made('pg_collation')} AND NOT ${IS_SUPPORT.collation('o.oid')}`,
   conversions: made('pg_conversion'),
-  'text search configurations': made('pg_ts_config'),
-  'text search dictionaries': made('pg_ts_dict'),
+  'text search configurations': `${made('pg_ts_config')} AND NOT ${IS_SUPPORT.configuration('o.oid')}`,
+  'text search dictionaries': `${made('pg_ts_dict')} AND NOT ${IS_SUPPORT.dictionary('o.oid')}`,
   publications: `pg_publication WHERE NOT starts_with(pubname, '${OWN_SCHEMA}_')`,
   subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,

@@ -6,6 +6,7 @@
  *
  * Between the bars nobody can write. So nothing that grows with the rows is done there, unless a table cannot be compared before.
  */
+
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
@@ -16,6 +17,7 @@ import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.t
 import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
+import { withoutKnownSupports } from '../../server/transfer/supports.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
   difference,
@@ -163,9 +165,10 @@ export class Migration {
     await this.#lock(definitions.tables)
     if (this.phase === 'new') {
       await this.#to.query("BEGIN; SET LOCAL search_path = ''")
+      const lacking = await withoutKnownSupports(this.#to, definitions.statements)
       await runAll(
         this.#to,
-        definitions.statements.filter((statement) => !isForTheEnd(statement)),
+        lacking.filter((statement) => !isForTheEnd(statement)),
       )
       await this.#note({ phase: 'copying', definitions })
     } else {

@@ -57,6 +57,9 @@ const KINDS: { readonly [K in Kind]?: (tree: Tree<K>, text: string) => boolean }
   IndexStmt: always,
   AlterSeqStmt: ({ options }) =>
     options?.every((each) => 'DefElem' in each && each.DefElem.defname === 'owned_by') === true,
+  CreateRangeStmt: always,
+  DefineStmt: ({ kind = '' }) => /^OBJECT_(COLLATION|AGGREGATE|TSDICTIONARY|TSCONFIGURATION)$/.test(kind),
+  AlterTSConfigurationStmt: ({ kind }) => kind === 'ALTER_TSCONFIG_ADD_MAPPING',
   ViewStmt: always,
   CreateTableAsStmt: ({ objtype }) => objtype === 'OBJECT_MATVIEW',
   CreateTrigStmt: always,

@@ -1,4 +1,5 @@
 /** Reads tables from what an export wrote, or from anybody's Parquet files, and all that belongs to them; or nothing when one thing fails. */
+
 import { createReadStream, existsSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
@@ -14,6 +15,7 @@ import { rowsFromJson } from './json-columns.ts'
 import { describeJsonLines } from './json-lines.ts'
 import { counting, type Progress } from './progress.ts'
 import type { Schema, Table } from './schema.ts'
+import { withoutKnownSupports } from './supports.ts'
 
 export interface ImportOptions {
   readonly from: string
@@ -92,7 +94,8 @@ const isView = (statement: string): boolean => statement.startsWith('CREATE VIEW
 
 /** Gives what is left for after the rows. A function that needs a view waits for it; for a column of a view's type, views come early. */
 async function makeTables(client: pg.ClientBase, { before, after }: Schema): Promise<readonly string[]> {
-  const waiting = await runAll(client, await withoutKnownSchemas(client, before), () => true)
+  const lacking = await withoutKnownSupports(client, await withoutKnownSchemas(client, before))
+  const waiting = await runAll(client, lacking, () => true)
   if (waiting.every(isRoutine)) return [...after, ...waiting]
   const left = await runAll(client, [...waiting, ...after.filter(isView)], (each) => isRoutine(each) || isView(each))
   return [

@@ -6,6 +6,7 @@
  *     after them        partitions, keys, checks, indexes, foreign keys, where sequences are, views, triggers, options, comments
  */
 import type pg from 'pg'
+import { SUPPORTS } from './supports.ts'
 
 export interface Table {
   readonly schema: string
@@ -94,6 +95,7 @@ const BEFORE = [
      FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' AND ($1::oid[] IS NULL OR cardinality($1) > 0) ORDER BY x.oid`,
   `SELECT format('CREATE TYPE %s AS ENUM (%s)', ${TYPE_NAME}, (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
      ${FROM_TYPES} AND typtype = 'e' ORDER BY t.oid`,
+  ...SUPPORTS,
   `SELECT format('CREATE TYPE %s AS (%s)', ${TYPE_NAME}, (
        SELECT string_agg(${FIELD}, ', ' ORDER BY attnum) FROM pg_attribute JOIN pg_type y ON y.oid = atttypid WHERE attrelid = t.typrelid AND attnum > 0 AND NOT attisdropped))
      ${FROM_TYPES} AND typtype = 'c' AND (SELECT relkind = 'c' FROM pg_class c WHERE c.oid = typrelid) ORDER BY t.oid`,

@@ -116,6 +116,21 @@ ALTER TABLE kept REPLICA IDENTITY FULL;
 CREATE MATERIALIZED VIEW unfilled AS SELECT 1 / (id - 10) AS n FROM items WITH NO DATA;
 COMMENT ON MATERIALIZED VIEW kept IS 'a materialized view';
 CREATE FUNCTION all_few() RETURNS SETOF few LANGUAGE sql BEGIN ATOMIC SELECT * FROM few; END;
+CREATE EXTENSION unaccent;
+CREATE COLLATION loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+CREATE COLLATION "Plain's" (locale = 'C');
+CREATE TYPE weights AS RANGE (subtype = float8, subtype_diff = float8mi, multirange_type_name = many_weights);
+CREATE TYPE letters AS RANGE (subtype = text, collation = "Plain's");
+CREATE TEXT SEARCH DICTIONARY stems (template = snowball, language = french, stopwords = french);
+CREATE TEXT SEARCH CONFIGURATION bare_french (copy = french);
+ALTER TEXT SEARCH CONFIGURATION bare_french ALTER MAPPING FOR word, hword WITH unaccent, stems;
+CREATE FUNCTION earlier(anyelement, anyelement) RETURNS anyelement LANGUAGE sql IMMUTABLE STRICT AS 'SELECT $1';
+CREATE AGGREGATE first(anyelement) (sfunc = earlier, stype = anyelement, combinefunc = earlier, parallel = safe);
+CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8, initcond = '0', finalfunc = int8abs, msfunc = int8inc, minvfunc = int8dec, mstype = int8, minitcond = '0');
+CREATE TABLE parcels (name text COLLATE loose, weight many_weights, shelves letters[], note text,
+  words tsvector GENERATED ALWAYS AS (to_tsvector('bare_french', note)) STORED);
+INSERT INTO parcels VALUES ('Ann', '{[1,2)}', '{"[a,c)"}', 'les hôtels');
+CREATE VIEW first_parcel AS SELECT first(note), tally(*) FROM parcels;
 -- Next: rights. A migration carries them, an export names them.
 CREATE ROLE keeper;
 CREATE ROLE reader;
@@ -134,6 +149,12 @@ REVOKE EXECUTE ON FUNCTION first_word FROM PUBLIC;
 ALTER TABLE items ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;
 CREATE POLICY some_rows ON items AS RESTRICTIVE FOR UPDATE TO reader USING (id > 1) WITH CHECK (id > 2);
 COMMENT ON POLICY some_rows ON items IS 'a policy';
+ALTER COLLATION loose OWNER TO reader;
+ALTER TEXT SEARCH DICTIONARY stems OWNER TO reader;
+ALTER TEXT SEARCH CONFIGURATION bare_french OWNER TO reader;
+ALTER TYPE weights OWNER TO reader;
+ALTER AGGREGATE tally(*) OWNER TO reader;
+REVOKE EXECUTE ON FUNCTION first FROM PUBLIC;
 -- Next: what both name.
 ALTER TABLE items ALTER body SET COMPRESSION pglz, SET (toast.autovacuum_enabled = off);
 SET ROLE reader;

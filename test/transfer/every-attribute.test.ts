@@ -68,6 +68,14 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     expect(await dump(target, 'imported')).toBe(await dump(source, 'alopex'))
   })
 
+  test('what the target has made for the schema stays as it is', async () => {
+    await execute(target, 'postgres', 'create database ready')
+    const own = "create collation loose (locale = 'C'); create text search configuration bare_french (copy = simple)"
+    await execute(target, 'ready', own)
+    await command('alopex-cli', 'import', join(folder, 'imported.jsonl'), ...at(target), '-d', 'ready')
+    expect(await dump(target, 'ready')).toMatch(/loose \(provider = libc.*FOR word WITH simple;/s)
+  })
+
   test('a partition that is exported alone keeps its key, check and indexes', async () => {
     await exportTo('alone', '--table', 'early', 'base')
     expect(await dump(target, 'alone')).toMatch(/parted_id_check CHECK.*early_pkey PRIMARY KEY.*INDEX own_name/s)
