@@ -5,6 +5,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config/config.ts'
@@ -81,12 +82,13 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   }
   let isCopy = isNew && primary !== undefined
   if (isUnfinished(folder) && identity !== undefined && joined?.system === undefined) {
-    if (primary === undefined)
+    const sources = [primary, identity.copiesFrom].filter((source) => source !== undefined)
+    if (sources.length === 0)
       throw new ConfigError(
         `the copy of the primary in ${folder} is not whole: start this node with --mode replica --primary`,
       )
     const secret = Buffer.from(identity.secret, 'hex')
-    await whileClaimed(folder, () => finishCopy(options, primary, secret))
+    await whileClaimed(folder, () => finishCopy(options, sources, secret))
     isCopy = true
   }
   if (isCopy) options.takeCopiedSettings()
@@ -104,9 +106,15 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
 }
 
 /** A change of the primary breaks a copy off: the next one gives the rest. */
-async function finishCopy({ folder, network, log }: NodeOptions, named: Address, secret: Buffer): Promise<void> {
+async function finishCopy(
+  { folder, network, log }: NodeOptions,
+  [named, other]: readonly Address[],
+  secret: Buffer,
+): Promise<void> {
   for (let tries = 1; ; tries++) {
-    const primary = await clientsAddress(named)
+    const primary = await clientsAddress(named!).catch((error: unknown) =>
+      other === undefined || isDeepStrictEqual(named, other) ? Promise.reject(error) : clientsAddress(other),
+    )
     try {
       return await copyAnew(primary, folder, secret, network !== undefined)
     } catch (error) {

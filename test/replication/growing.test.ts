@@ -100,6 +100,10 @@ test(
     writeFileSync(join(second.folder, 'unfinished-copy'), '')
     await second.start()
     expect(await ask(second, SUM)).toEqual(await ask(first, SUM))
+    // A former primary is started without anybody's address.
+    await second.kill()
+    writeFileSync(join(second.folder, 'unfinished-copy'), '')
+    expect(await ask(await start('second', '--mode', 'primary'), SUM)).toEqual(await ask(first, SUM))
   },
   LIMIT_MS,
 )

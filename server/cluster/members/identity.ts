@@ -22,6 +22,8 @@ export interface Identity {
   readonly isAlone?: boolean
   /** When it came to its cluster, in milliseconds since 1970; earlier releases did not note it. */
   readonly addedAt?: number
+  /** Whose store it has last begun to copy. Until that is whole, it knows no other node. */
+  readonly copiesFrom?: { readonly host: string; readonly port: number }
   /** It writes apart from the others. */
   readonly apart?: Apart
   /** It has begun its cluster with every row of these peers. */

@@ -23,7 +23,7 @@ import type { TlsFiles } from '../../pgwire/tls-channel.ts'
 import { pumpIsBuilt } from '../../socket-pump.ts'
 import { addressOf } from '../members/contact.ts'
 import { CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from '../members/entrance.ts'
-import { type Identity, writeIdentity } from '../members/identity.ts'
+import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
@@ -336,6 +336,7 @@ export async function joinCluster(
       secret,
       port,
       addedAt: Date.now(),
+      copiesFrom: primary,
       ...(isForReads && { isForReads }),
       ...(isWitness && { isWitness }),
     }
@@ -374,6 +375,8 @@ export async function copyAnew(
 ): Promise<void> {
   const client = await connect(primary, { login: memberLogin(secret), isEncrypted })
   try {
+    const identity = readIdentity(folder)
+    if (identity !== undefined) writeIdentity(folder, { ...identity, copiesFrom: primary })
     // What a copy that was broken off has left is nobody's.
     if (!isUnfinished(folder)) await noteUnfinished(folder, asideIn ?? '')
     const aside = await readFile(join(folder, UNFINISHED), 'utf8')
