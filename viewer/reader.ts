@@ -75,7 +75,7 @@ export class SnapshotReader {
     const session = await whole(parts, async () => {
       const names = database.figures().map(({ name }) => name)
       return await database.connect({
-        user: database.superusers()[0]!.name,
+        user: database.superusers().find(({ canLogin }) => canLogin)!.name,
         database: names.find((name) => !MAINTENANCE.has(name)) ?? 'postgres',
         // Whatever the database has set, this is the only session that there will be.
         parameters: new Map([

@@ -101,6 +101,12 @@ async function forgetRemains(database: Database): Promise<void> {
     `select distinct coalesce(pg_partition_root(c.oid), c.oid::regclass)::text as name
      from pg_attribute join pg_class c on c.oid = attrelid where attisdropped and relkind = 'r' and reloftype = 0`,
   )
+  // Rows may break one that was never finished, and a rewrite would build it.
+  const unfinished = await database.query<{ name: string }>(
+    `select oid::regclass::text as name from pg_index join pg_class on oid = indexrelid
+     where not indisvalid and relkind = 'i' and not relispartition`,
+  )
+  for (const { name } of unfinished) await database.execute(`drop index ${name}`)
   for (const { name } of tables) await rewriteRows(database, name)
   await database.execute('analyze')
 }
@@ -166,6 +172,13 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
     all.filter((table) => wanted.some(({ matches }) => matches(table))),
   )
   const columns = await columnsOf(database, kept)
+  const ofExtensions = await database.query<{ text: string }>(
+    `select format('alter extension %I drop %s %s', extname,
+       case relkind when 'm' then 'materialized view' when 'v' then 'view' when 'S' then 'sequence' else 'table' end, objid::regclass) as text
+     from pg_depend join pg_extension x on x.oid = refobjid join pg_class c on c.oid = objid
+     where classid = 'pg_class'::regclass and deptype = 'e' and relkind in ('r', 'p', 'm', 'v', 'S') and objid >= 16384`,
+  )
+  for (const { text } of ofExtensions) await database.execute(text)
   for (const { schema, name, kind } of all.filter(({ oid }) => !kept.has(oid))) {
     const what = kind === 'm' ? 'materialized view' : 'table'
     await database.execute(`drop ${what} if exists ${identifier(schema)}.${identifier(name)} cascade`)
@@ -176,10 +189,15 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   return kept.size
 }
 
+/** With the fields of their row types, at any depth. */
 async function columnsOf(database: Database, tables: ReadonlySet<number>): Promise<readonly string[]> {
   const columns = await database.query<{ name: string }>(
-    `select format('%s.%I.%I', relnamespace::regnamespace, relname, attname) as name from pg_attribute join pg_class c on c.oid = attrelid
-     where attrelid = any ($1::oid[]) and attnum > 0 and not attisdropped order by attrelid, attnum`,
+    `with recursive parts (type) as (
+       select reltype from pg_class where oid = any ($1::oid[])
+       union select unnest(array[typelem, typbasetype, atttypid, rngsubtype]) from parts join pg_type t on t.oid = type
+         left join pg_attribute on attrelid = typrelid left join pg_range on type in (rngtypid, rngmultitypid))
+     select format('%s.%I.%I', relnamespace::regnamespace, relname, attname) as name from pg_attribute join pg_class c on c.oid = attrelid
+     where (attrelid = any ($1) or (relkind = 'c' and reltype in (table parts))) and attnum > 0 and not attisdropped order by attrelid, attnum`,
     [[...tables]],
   )
   return columns.map(({ name }) => name)

@@ -88,6 +88,7 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
 test.each([
   ['create materialized view chosen as table base', 'chosen.n'],
   ['create table chosen as select 1 as id, base as old from base', 'chosen.old'],
+  ['create type pair as (a int, b base); create table chosen (pairs pair[])', 'pair.b'],
 ])('what is chosen does not vanish with a table that is not: %s', { timeout: 60_000 }, async (definition, lost) => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
@@ -167,3 +168,23 @@ test('rows are counted and near vectors found by small parts of the file', async
   expect(await column('show alopex.min_recall')).toEqual(['0.95'])
   await reader.close()
 }, 120_000)
+
+test('sync, an extension, an unfinished index and a locked role are in the way of nothing', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]
+  const db = await Database.open(Config.default().path(data))
+  await db.execute(`create table t (id int primary key, n int, gone int) with (alopex.sync = on);
+    insert into t values (1, 0), (2, 0); alter table t drop gone; alter role postgres nologin;
+    create extension hstore; create table u (); alter extension hstore add table u`)
+  await expect(db.execute('create unique index concurrently on t (n)')).rejects.toMatchObject({ code: '23505' })
+  await db.close()
+  await writeSnapshot(data, file, { database: 'alopex', tables: ['t'] })
+  const bytes = readFileSync(file)
+  const reader = await SnapshotReader.open(
+    { size: bytes.length, read: async (from, to) => bytes.subarray(from, to) },
+    codec,
+  )
+  expect((await reader.query("select count(*), to_regclass('u') from t")).rows).toEqual([['2', null]])
+  await reader.close()
+})

@@ -255,9 +255,10 @@ export function noteRows(ddl: Ddl, table: RelationRow, operation: 'found' | 'che
 }
 
 /** For statements of a table's owner, who has no rights in the schema. */
-export function runAsSync(ddl: Ddl, source: string): Promise<void> {
-  const outbox = ddl.editor.relationByName(ddl.editor.namespaceByName(SYNC_SCHEMA)!.oid, 'outbox')!
-  return asOwner(ddl.session, outbox.owner, () => run(ddl, source))
+export async function runAsSync(ddl: Ddl, source: string): Promise<void> {
+  const outbox = ddl.editor.relationByName(ddl.editor.namespaceByName(SYNC_SCHEMA)!.oid, 'outbox')
+  // A snapshot of some tables has dropped it: there is nobody to tell.
+  if (outbox !== undefined) await asOwner(ddl.session, outbox.owner, () => run(ddl, source))
 }
 
 async function run({ session }: Ddl, source: string): Promise<void> {
