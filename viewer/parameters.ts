@@ -20,8 +20,14 @@ function elementOf(value: unknown): string {
   return text === null ? 'NULL' : `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 
+/** In local time, as dates and timestamps without a zone come back. */
 function instantOf(date: Date): string {
-  const year = date.getUTCFullYear()
-  const text = date.toISOString().replace(/^[+-]?\d+/, String(year > 0 ? year : 1 - year).padStart(4, '0'))
-  return year > 0 ? text : `${text} BC`
+  const local = new Date(0)
+  const year = date.getFullYear()
+  local.setUTCFullYear(year, date.getMonth(), date.getDate())
+  local.setUTCHours(date.getHours(), date.getMinutes(), date.getSeconds(), date.getMilliseconds())
+  const ahead = local.getTime() - date.getTime()
+  const offset = new Date(Math.abs(ahead)).toISOString().slice(11, 19).replace(/:00$/, '')
+  const text = local.toISOString().replace(/^[+-]?\d+/, String(year > 0 ? year : 1 - year).padStart(4, '0'))
+  return `${text.slice(0, -1)}${ahead < 0 ? '-' : '+'}${offset}${year > 0 ? '' : ' BC'}`
 }

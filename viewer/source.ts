@@ -11,6 +11,7 @@ import type { SnapshotSource } from '../storage/engine/snapshot.ts'
 import { type Kept, openShelf, type Shelf } from './shelf.ts'
 
 const PAGE_BYTES = 32 << 10
+const SILENCE_MS = 30_000
 
 /** Enough to cover the footer. */
 const ENDING_BYTES = 64
@@ -43,7 +44,7 @@ export async function openSource(from: string | Blob): Promise<Source> {
 }
 
 async function openOnline(url: string, shelf: Shelf): Promise<Source> {
-  const about = await fetch(url, { method: 'HEAD', cache: 'no-store' }).catch(unreachable(url))
+  const [about] = await request(url, { method: 'HEAD' })
   const size = Number(about.headers.get('Content-Length'))
   const hasSize = about.ok && size > 0 && !about.headers.has('Content-Encoding')
   const { last } = shelf
@@ -63,11 +64,28 @@ async function openOnline(url: string, shelf: Shelf): Promise<Source> {
 
 const pageCount = (size: number): number => Math.ceil(size / PAGE_BYTES)
 
-const unreachable =
-  (url: string) =>
-  (error: unknown): never => {
-    throw new LoadError(url, (error as Error).message)
+/** It may take any time while bytes keep coming. All queries wait behind it. */
+async function request(url: string, options: RequestInit): Promise<readonly [Response, Uint8Array]> {
+  const giving = new AbortController()
+  const giveUpLater = () =>
+    setTimeout(() => giving.abort(new Error(`nothing came for ${SILENCE_MS / 1000} s`)), SILENCE_MS)
+  let timer = giveUpLater()
+  try {
+    const response = await fetch(url, { ...options, cache: 'no-store', signal: giving.signal })
+    const watched = new TransformStream<Uint8Array, Uint8Array>({
+      transform(piece, onward) {
+        clearTimeout(timer)
+        timer = giveUpLater()
+        onward.enqueue(piece)
+      },
+    })
+    return [response, new Uint8Array(await new Response(response.body?.pipeThrough(watched)).arrayBuffer())]
+  } catch (error) {
+    throw new LoadError(url, ((giving.signal.reason ?? error) as Error).message)
+  } finally {
+    clearTimeout(timer)
   }
+}
 
 /** ETag is hidden from pages of another origin, the date is not. */
 const tagOf = ({ headers }: Response): string | undefined =>
@@ -82,12 +100,11 @@ interface Download {
 async function download(url: string, range: readonly [from: number, to: number] | undefined): Promise<Download> {
   // A range of this form needs no CORS preflight.
   const headers = range === undefined ? {} : { Range: `bytes=${range[0]}-${range[1] - 1}` }
-  const response = await fetch(url, { headers, cache: 'no-store' }).catch(unreachable(url))
+  const [response, bytes] = await request(url, { headers })
   const { ok, status, statusText } = response
   // Some servers refuse a range instead of ignoring it.
   if (range !== undefined && [400, 416, 501].includes(status)) return await download(url, undefined)
   if (!ok) throw new LoadError(url, `the server answered ${status} ${statusText}`, status)
-  const bytes = new Uint8Array(await response.arrayBuffer().catch(unreachable(url)))
   return { bytes, tag: tagOf(response), isRange: status === 206 }
 }
 

@@ -38,6 +38,7 @@ export class AlopexViewer {
   readonly #worker: Worker
   readonly #waiting = new Map<number, { resolve(answer: Answer | undefined): void; reject(error: Error): void }>()
   #asked = 0
+  #isClosed = false
   /** Bytes of the snapshot that were needed so far. */
   loadedBytes = 0
 
@@ -82,8 +83,9 @@ export class AlopexViewer {
   }
 
   close(): void {
+    this.#isClosed = true
     this.#worker.terminate()
-    for (const { reject } of this.#waiting.values()) reject(new AlopexError('the viewer was closed', '08003', {}))
+    for (const { reject } of this.#waiting.values()) reject(closed())
     this.#waiting.clear()
   }
 
@@ -92,6 +94,7 @@ export class AlopexViewer {
   }
 
   #ask(asked: Asked): Promise<Answer | undefined> {
+    if (this.#isClosed) return Promise.reject(closed())
     const number = ++this.#asked
     return new Promise((resolve, reject) => {
       this.#waiting.set(number, { resolve, reject })
@@ -107,6 +110,8 @@ export class AlopexViewer {
     else waiting?.reject(new AlopexError(response.failure.message, response.failure.code, response.failure.fields))
   }
 }
+
+const closed = (): AlopexError => new AlopexError('the viewer was closed', '08003', {})
 
 const rowsOf = <R>({ columns, rows }: Answer): R[] =>
   rows.map((row) => Object.fromEntries(columns.map(({ name, type }, i) => [name, parsed(row[i]!, type)])) as R)

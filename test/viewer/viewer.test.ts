@@ -21,6 +21,7 @@ const scripts = join(folder, 'scripts')
 /** What was sent, and how it is to be sent. */
 const sent = { snapshot: 0, scripts: new Map<string, number>() }
 let isCut = false
+let isStalled = false
 let hasRanges = true
 let isDamaged = false
 let refusal: number | undefined
@@ -42,6 +43,7 @@ function serveScript(path: string, script: string, response: ServerResponse): vo
 }
 
 function serveSnapshot(request: IncomingMessage, response: ServerResponse): void {
+  if (isStalled && request.method !== 'HEAD') return void response.write('a beginning')
   if (isCut) return void response.destroy()
   response.setHeader('Access-Control-Allow-Origin', '*')
   if (refusal !== undefined) return void response.writeHead(refusal).end()
@@ -90,7 +92,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve))
     address = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
     browser = await launchChromium()
-    page = await browser.newPage()
+    page = await browser.newPage({ timezoneId: 'Europe/Berlin' })
     await page.goto(address)
   }, 180_000)
   afterAll(async () => {
@@ -254,6 +256,19 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     expect(await inPage(TOTAL, foreign)).toEqual([['1485000']])
     refusal = 404
     expect(await codeOf(foreign)).toBe('58P01')
+  }, 60_000)
+
+  test('neither a download that stands still nor a closed viewer is waited for', async () => {
+    isStalled = true
+    expect(await codeOf('/stalled.alopex').finally(() => (isStalled = false))).toBe('58030')
+    expect(await inPage(`viewer.close(); return await failed(viewer.query('SELECT'))`)).toMatch(/^08003/)
+  })
+
+  test('a date that came back finds its row', async () => {
+    const all = "date '2024-03-10', timestamp '2024-07-01 00:30', timestamptz '1850-01-01 00:00Z'"
+    const rows = await inPage(`const [row] = await viewer.query("SELECT ${all}")
+      return await viewer.query("SELECT (${all}) = (?, ?, ?) AS found", Object.values(row))`)
+    expect(rows).toEqual([{ found: true }])
   }, 60_000)
 
   test('a damaged download is not kept', async () => {
