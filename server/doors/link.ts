@@ -9,7 +9,7 @@
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
 import { createByteWriter } from '../../sql/types/bytes.ts'
-import { type ErrorFields, notSupported, type SqlError, sqlError } from '../../sql/types/error.ts'
+import { type ErrorFields, notSupported, SqlError, sqlError } from '../../sql/types/error.ts'
 import { isPlainArray } from '../../sql/types/misc/vectors.ts'
 import type { Type } from '../../sql/types/type.ts'
 import { oid } from '../../storage/keys/brand.ts'
@@ -174,7 +174,8 @@ export class Link {
     await this.run(`begin ${modes}`)
     try {
       const result = await work()
-      await this.run('commit')
+      const isElsewhere = !this.#isOver && this.#connection.hasPassedOn
+      await this.run('commit').catch((error: unknown) => Promise.reject(isElsewhere ? inDoubt(error) : error))
       return result
     } catch (error) {
       if (!this.#isOver && this.#status !== char('I')) await this.run('rollback')
@@ -201,11 +202,13 @@ export class Link {
     this.#tag = ''
     this.#reader = reader
     const failure = await this.#send(message, until)
+    const commitsElsewhere =
+      !this.#isOver && this.#connection.hasPassedOn && this.#status === char('I') && this.#tag !== 'BEGIN'
     const atSync = this.#isOver ? (this.#error ?? lost()) : await this.#send(SYNC, 'ready')
     this.#reader = DEAF
     if (failure !== undefined) throw failure
     // A commit that was answered stands, though the session ends right after it.
-    if (atSync !== undefined && this.#tag !== 'COMMIT') throw atSync
+    if (atSync !== undefined && this.#tag !== 'COMMIT') throw commitsElsewhere ? inDoubt(atSync) : atSync
   }
 
   /** Gives what has gone wrong until the end of its answer; a farewell that comes behind that is for the next message. */
@@ -319,6 +322,12 @@ export class Link {
 }
 
 const garbled = (): SqlError => notSupported('a client_encoding other than UTF8 through this door')
+/** A session here hears how its commit has ended before it ends itself. One on the primary may commit behind that. */
+const inDoubt = (error: unknown): unknown =>
+  error instanceof SqlError && error.code === '57P01'
+    ? sqlError('08007', 'the session ended before its commit was answered', { detail: error.message })
+    : error
+
 const lost = (): SqlError => sqlError('57P01', 'the session has ended')
 
 /** Without parameters it is only described. */

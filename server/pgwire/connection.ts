@@ -130,7 +130,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   /** As `Session.renew`. Of what was left behind on another node nothing is known here. */
   renew(): boolean {
-    return this.#state === 'open' && !this.#busy && this.#relay?.hasPassedOn !== true && this.#session!.renew()
+    return this.#state === 'open' && !this.#busy && !this.hasPassedOn && this.#session!.renew()
   }
 
   /** Takes the socket over from start-up, with whatever has come already; `ended`: nothing more will; `pumped`: if it can be. */
@@ -306,6 +306,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
     // What others have parts of is theirs again by then.
     const copy = Buffer.from(buffer.subarray(start, end))
     return taken.then((isTaken) => (isTaken ? undefined : this.#answer(type, this.#body.open(copy, 0, copy.length))))
+  }
+
+  /** Another node has run something of this session. */
+  get hasPassedOn(): boolean {
+    return this.#relay?.hasPassedOn === true
   }
 
   #newRelay(passage: Passage): Relay {
