@@ -93,7 +93,8 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     get tls() {
       return steering.shape.tls
     },
-    flush: () => steering.shape.flush?.() ?? Promise.resolve(),
+    // Between two shapes the store may be closed.
+    flush: async () => (steering.writes === 'none' ? undefined : await steering.shape.flush?.()),
     close: (graceMs) => steering.close(graceMs),
   }
 }

@@ -494,9 +494,14 @@ export class Node implements Cluster {
     return this.agree({ replication: policy })
   }
   checkCommit(): void {
-    const { needsAll, apart } = this.#agreement
+    const { needsAll, apart, returning } = this.#agreement
     if (apart !== undefined) throw changingShape()
     const roster = this.#roster
+    const missed = returning && roster.missed[0]
+    if (missed !== undefined)
+      throw sqlError('57P03', `nothing is written before the node "${missed}" has joined again`, {
+        hint: 'It takes a new copy. Remove it only if it is gone for good.',
+      })
     const gone = needsAll && (this.#replicas.find((node) => !roster.isThere(node)) ?? this.#outOfStep[0])
     if (gone)
       throw sqlError('57P03', `nothing is written while the node "${roster.nameOf(gone)}" is out of reach`, {
@@ -564,6 +569,12 @@ export class Node implements Cluster {
     return this.#membership.invite()
   }
   async remove(name: string): Promise<void> {
+    if (this.#agreement.returning?.includes(name) === true) {
+      await this.#membership.agree(({ returning }) =>
+        returning ? { returning: returning.filter((each) => each !== name) } : {},
+      )
+      if (!this.members().some((member) => member.name === name)) return
+    }
     await this.#sharding.release(name)
     await this.#membership.remove(name)
     await this.#serving.fitLog()

@@ -1,4 +1,5 @@
 /** What a node is started with, and what it needs of the server around it. */
+
 import type { Timing } from '../../replication/raft/timing.ts'
 import type { EmbeddedDatabase } from '../../sql/embedded/database.ts'
 import type { Cluster, ReplicationPolicy } from '../../sql/session/nodes/cluster.ts'
@@ -10,6 +11,7 @@ import type { TlsFiles } from '../pgwire/tls-channel.ts'
 import type { Courier } from './far/courier.ts'
 import type { ThreadLine } from './far/messages.ts'
 import type { Apart, Identity } from './members/identity.ts'
+import type { Agreement } from './members/policy.ts'
 import type { Switchboard } from './shapes/switchboard.ts'
 import type { Address } from './store/copy.ts'
 
@@ -40,6 +42,7 @@ export interface NodeOptions {
   readonly isDistributed: boolean
   /** What a new cluster begins with. */
   readonly replication: ReplicationPolicy | undefined
+  readonly reunion?: Pick<Agreement, 'needsAll' | 'returning'>
   readonly timing: Timing | undefined
   readonly log: Log
   /** Default: this node's. */

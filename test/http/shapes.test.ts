@@ -1,7 +1,7 @@
 /** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
 import { expect, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
-import { following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
+import { connect, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
 import { freePort, type TestServer } from '../support/server.ts'
 
@@ -251,4 +251,46 @@ test('a primary that closes does not wait for a replica that is gone', { timeout
   const code = await a.stop()
   await b.kill()
   expect([code, await inserting]).toEqual([0, 'not answered'])
+})
+
+test('on the way back to cp the primary does not write alone', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await sql(a, 'create table t (id int primary key)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)
+  await sql(a, 'alter cluster set consistency = cp, quorum = majority')
+  await b.kill()
+  const inserted = () => sql(a, 'insert into t values (1)').catch(String)
+  await expect.poll(inserted).toContain('before the node "b" has joined again')
+  await a.kill()
+  await a.start()
+  await expect.poll(inserted).toContain('before the node "b" has joined again')
+  await sql(a, "select alopex_node_remove('b')")
+  expect(await inserted()).toEqual([])
+})
+
+test("a replica's door says to try again only where nothing was written", { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await sql(a, 'create table t (id int)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const ending = await connect(a)
+  const refused: number[] = []
+  let [next, failures] = [0, 0]
+  const write = async (): Promise<void> => {
+    while (failures < 60) {
+      const id = next++
+      const { status } = await query(b, `insert into t values (${id})`)
+      if (status !== 200) failures++
+      if (status === 503) refused.push(id)
+    }
+  }
+  const writing = Promise.all([write(), write(), write()])
+  while (failures < 60)
+    await ending.query(
+      `select pg_sleep(0.03); select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'`,
+    )
+  await writing
+  expect(await sql(a, `select id from t where id = any ('{${refused}}')`)).toEqual([])
 })

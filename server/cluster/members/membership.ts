@@ -79,6 +79,9 @@ export class Membership {
   look(): void {
     this.#lookForLaggards()
     this.#lookForVoters()
+    const { returning, ...reunited } = this.#roster.agreement
+    if (returning !== undefined && this.#roster.missed.length === 0)
+      this.#propose(ofAgreement(), agreementBytes(reunited))
   }
 
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */

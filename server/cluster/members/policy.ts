@@ -26,6 +26,8 @@ export interface Agreement {
   readonly lastRemoved: number
   /** No commit while a node that has rows is out of reach, and each waits for all of them. */
   readonly needsAll?: boolean
+  /** By name, the peers that are to join a new group of their first. No commit until enough have: they could go on without it. */
+  readonly returning?: readonly string[]
   /** The group ends: there are no more commits. */
   readonly apart?: Apart
   /** The store is cut, and each range has a group of its own. Said when the cluster is founded, or later; never taken back. */

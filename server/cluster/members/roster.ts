@@ -120,6 +120,14 @@ export class Roster {
     return { ...rest, voters: having(voters), outgoing: having(outgoing), learners: having(learners) }
   }
 
+  /** Of the peers that return, those that lack commits; none where the others are a quorum. */
+  get missed(): readonly string[] {
+    const { returning = [], inStep, needsAll } = this.agreement
+    const having = [...this.group.members.voters, ...inStep].map((node) => this.nameOf(node as NodeId))
+    const missed = returning.filter((name) => !having.includes(name))
+    return needsAll === true || 2 * missed.length > returning.length ? missed : []
+  }
+
   get isOnlyVoter(): boolean {
     const { voters, outgoing } = this.group.members
     return voters.size === 1 && voters.has(this.self) && outgoing.size === 0

@@ -210,7 +210,7 @@ export class Helm {
       const node = this.#node
       if (node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming').length !== nodes)
         return false
-      if (node.agreement.needsAll === true && !node.isInStep) return false
+      if (node.agreement.returning?.length || (node.agreement.needsAll === true && !node.isInStep)) return false
       // One follows the log before it lets clients in.
       const asked = node.members().map((each) => askOnce(each, node.identity.secret, { kind: 'state' }))
       return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled')
@@ -573,11 +573,16 @@ export class Helm {
     })
     this.#changing = restored
     await this.#change(async () => {
-      const options = { ...this.#options, primary: undefined, replication: apart!.replication }
+      const returning = apart!.members.filter(({ id }) => id !== known.id && ids.includes(id)).map(({ name }) => name)
+      const options = {
+        ...this.#options,
+        primary: undefined,
+        replication: apart!.replication,
+        reunion: { needsAll, returning },
+      }
       // The secret stays: with it the others ask to be let in.
       const node = new Node(options, { ...known, cluster: randomUUID(), id: 1, reunited }, options.openEngine())
       await node.start(true, false)
-      await node.agree({ needsAll })
       options.log.warn('this node is the primary of a new cluster: the consistency is "cp"')
       return this.#asMember(node)
     })

@@ -30,7 +30,7 @@ export function openStoredLog(engine: Engine, machine: Machine, folder: string):
 export async function foundLog(
   engine: Engine,
   machine: Machine,
-  { folder, isDistributed, setting, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  { folder, isDistributed, setting, reunion, replication = FIRST_AGREEMENT.replication }: NodeOptions,
   self: NodeId,
   contact: Contact,
 ): Promise<void> {
@@ -40,7 +40,7 @@ export async function foundLog(
   const distribution = isDistributed && { isDistributed, isBalancing: setting(SHARDING.balance) === 'on' }
   const contacts = new Map([
     [self, contactBytes(contact)],
-    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...distribution })],
+    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...reunion, ...distribution })],
   ])
   const batch = engine.createBatch()
   EntryStore.forget(batch, engine)
