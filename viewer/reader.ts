@@ -1,12 +1,13 @@
 /**
  * A snapshot's database: queries run here, in a browser's worker or in Node, one after the other. What a query misses of the file is
- * loaded, and the query run again (storage/engine/snapshot.ts). A miss fails its transaction and its cursor like any error, so the
- * statements that have led to them are run again too.
+ * loaded, and the query run again (storage/engine/snapshot.ts). A miss is an error like any other, so in a transaction each
+ * statement has a savepoint to go back to, and a cursor is read through once before it is declared.
  */
 
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
+import { type ParsedStatement, parse, tagOf } from '../sql/parser/parser.ts'
 import type { Field, Session, Sink } from '../sql/session/session.ts'
-import { sqlError } from '../sql/types/error.ts'
+import { SqlError, sqlError } from '../sql/types/error.ts'
 import type { CallContext } from '../sql/types/function.ts'
 import type { Row } from '../sql/types/value.ts'
 import {
@@ -28,16 +29,10 @@ export interface Loaded {
   load(): Promise<void>
 }
 
-interface Asked {
-  readonly text: string
-  readonly values: readonly unknown[] | undefined
-  readonly hasFailed: boolean
-}
-
-/** These may match too much, which only costs time. */
-const LEAVES_STATE =
-  /\b(begin|start|savepoint|release|commit|rollback|abort|declare|fetch|move|close|prepare|deallocate|discard|(re)?set(_config)?)\b/i
-const OUTLIVES_TRANSACTION = /\b(prepare|hold)\b/i
+/** What a rollback does not take back, or cannot be begun again after one. The words only spare other texts being parsed twice. */
+const NOT_REPEATABLE = /^(Transaction|DeclareCursor|Fetch|ClosePortal|Prepare|Deallocate)Stmt$/
+const THEIR_WORDS = /\b(begin|start|commit|declare|fetch|move|close|prepare|deallocate)\b/i
+const SAVEPOINT = 'alopex_loading'
 
 const MAINTENANCE: ReadonlySet<string> = new Set(['postgres', 'template0', 'template1'])
 
@@ -47,8 +42,6 @@ export class SnapshotReader {
   readonly #database: EmbeddedDatabase
   readonly #session: Session
   readonly #chance: Chance
-  /** What has made the open transaction, the cursors and the prepared statements. */
-  #journal: Asked[] = []
   #last: Promise<unknown> = Promise.resolve()
 
   private constructor(engine: SnapshotEngine, parts: readonly Loaded[], database: EmbeddedDatabase, session: Session) {
@@ -115,36 +108,69 @@ export class SnapshotReader {
   }
 
   async #whole(text: string, values?: readonly unknown[]): Promise<Answer> {
-    const leavesState = LEAVES_STATE.test(text) || this.#session.transactionStatus !== 'I'
-    let runs = 0
-    let hasFailed = true
+    const statements = !this.#isIdle() || THEIR_WORDS.test(text) ? await statementsOf(text) : []
+    if (statements.length === 1) return await this.#statement({ ...statements[0]!, text }, values)
+    const isRepeatable = this.#isIdle() && !statements.some(({ node }) => NOT_REPEATABLE.test(tagOf(node)))
+    return isRepeatable || statements.length === 0 || values !== undefined
+      ? await this.#repeated(() => this.#run(text, values))
+      : await this.#oneByOne(statements)
+  }
+
+  #isIdle(): boolean {
+    return this.#session.transactionStatus === 'I'
+  }
+
+  /** A block stands for the implicit transaction that they would share. */
+  async #oneByOne(statements: readonly ParsedStatement[]): Promise<Answer> {
+    let answer: Answer = { columns: [], rows: [] }
+    let isImplicit = false
     try {
-      const answer = await whole(this.#parts, async () => {
-        if (runs > 0 && leavesState) await this.#restore()
-        this.#chance.beginRun(runs++ === 0)
-        return await this.#run(text, values)
-      })
-      hasFailed = false
+      for (const statement of statements) {
+        const isControl = 'TransactionStmt' in statement.node
+        if (this.#isIdle() && !isControl) {
+          await this.#run('begin')
+          isImplicit = true
+        }
+        const own = await this.#statement(statement)
+        if (own.columns.length + own.rows.length > 0) answer = own
+        isImplicit &&= !isControl
+      }
       return answer
     } finally {
-      if (leavesState) this.#journal.push({ text, values, hasFailed })
-      if (
-        this.#session.transactionStatus === 'I' &&
-        !this.#journal.some((each) => OUTLIVES_TRANSACTION.test(each.text))
-      )
-        this.#journal = []
+      if (isImplicit) await this.#run('commit')
     }
   }
 
-  async #restore(): Promise<void> {
-    await this.#run('rollback; close all; deallocate all', undefined)
-    for (const { text, values, hasFailed } of this.#journal)
-      await this.#run(text, values).catch((error: unknown) => {
-        if (!hasFailed) throw error
-      })
+  async #statement({ node, text }: ParsedStatement, values?: readonly unknown[]): Promise<Answer> {
+    const run = () => this.#run(text, values)
+    // SET TRANSACTION is refused under a savepoint.
+    if (this.#session.transactionStatus !== 'T' || 'TransactionStmt' in node || 'VariableSetStmt' in node)
+      return await this.#repeated(run)
+    await this.#run(`savepoint ${SAVEPOINT}`)
+    const answer = await this.#repeated(async () => {
+      await this.#run(`rollback to ${SAVEPOINT}`)
+      if ('DeclareCursorStmt' in node) {
+        await run()
+        // An error in its rows comes again at the FETCH that meets it.
+        await this.#run(`fetch all "${node.DeclareCursorStmt.portalname!.replaceAll('"', '""')}"`).catch(() => {})
+        await this.#run(`rollback to ${SAVEPOINT}`)
+        this.#chance.beginRun(false)
+      }
+      return await run()
+    })
+    await this.#run(`release ${SAVEPOINT}`)
+    return answer
   }
 
-  async #run(text: string, values: readonly unknown[] | undefined): Promise<Answer> {
+  #repeated(run: () => Promise<Answer>): Promise<Answer> {
+    let runs = 0
+    return whole(this.#parts, () => {
+      this.#chance.beginRun(runs++ === 0)
+      return run()
+    })
+  }
+
+  async #run(text: string, values?: readonly unknown[]): Promise<Answer> {
     const session = this.#session
     const answer = new Answers(session)
     if (values === undefined) {
@@ -171,6 +197,16 @@ export class SnapshotReader {
     await this.#session.close()
     await this.#database.close(0)
     await this.#engine.close()
+  }
+}
+
+/** None of a text with a mistake, which the session tells when it is run. */
+async function statementsOf(text: string): Promise<readonly ParsedStatement[]> {
+  try {
+    return await parse(text)
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error
+    return []
   }
 }
 

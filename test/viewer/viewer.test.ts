@@ -162,6 +162,14 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     ['SELECT ascii(name) FROM places WHERE id = 1', '65279'],
     ['SET work_mem = 64; SELECT count(*) FROM (SELECT DISTINCT md5(id::text) FROM products ORDER BY 1) s', '30000'],
     ['PREPARE p AS SELECT count(*) FROM products; BEGIN; EXECUTE p', '30000'],
+    [
+      "SET LOCAL app.n = 1; PREPARE p AS SELECT set_config('app.n', current_setting('app.n') || 2, true); EXECUTE p; SELECT current_setting('app.n') || max(price) FROM products",
+      '1299',
+    ],
+    [
+      'DECLARE c CURSOR WITH HOLD FOR VALUES (1), (2), (3); COMMIT; FETCH c; SELECT max(price) FROM products; FETCH c',
+      '2',
+    ],
     ['SHOW idle_session_timeout', '0'],
     ["SET idle_session_timeout = '1h'; SELECT 1", '1'],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
