@@ -28,7 +28,7 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { aborted } from './transaction.ts'
-import { closeCursor, executeCursor, isReadAsCursor } from './utilities/cursors.ts'
+import { closeCursor, executeCursor, isReadAsCursor, nextSequence } from './utilities/cursors.ts'
 import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
 
@@ -198,7 +198,9 @@ export class ExtendedQuery implements NamedQueries {
         )
       named.runs++
       this.closePortal(portal)
-      this.#session.portals.set(portal, newPortal(portal, statement, parameters, resultFormats, prepared))
+      const made = newPortal(portal, statement, parameters, resultFormats, prepared)
+      if (prepared !== undefined && prepared.query.rowLocks.length > 0) made.sequence = nextSequence(this.#session)
+      this.#session.portals.set(portal, made)
     })
   }
 

@@ -45,6 +45,7 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
     ],
     ['goes on beside updates', [ALL, 2, 'update t set v = 1 where id < 3', 2, 'update t set id = 7 where id = 4', 2]],
     ['outlives a later savepoint', [ALL, 1, 'savepoint s', 1, 'rollback to s', FREE, 0]],
+    ['outlives a savepoint behind its Bind', [ALL, 'savepoint s', 1, 'rollback to s', 1, FREE]],
     ['ends with its savepoint', ['savepoint s', ALL, 1, 'rollback to s', 1]],
     ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
     ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],

@@ -105,6 +105,8 @@ function cursorsOf(session: Backend): Cursors {
   return cursors
 }
 
+export const nextSequence = (session: Backend): number => ++cursorsOf(session).last
+
 const newCursor = ({ text }: Statement, sequence: number): CursorState => ({
   hold: false,
   held: false,
@@ -169,7 +171,7 @@ function declare(
       })
   }
   const cursor: CursorState = {
-    ...newCursor(statement, ++cursorsOf(session).last),
+    ...newCursor(statement, nextSequence(session)),
     hold,
     scroll: has('scroll') || (!has('noScroll') && strength === undefined && (scansBackwards(plan) || searches(plan))),
     binary: has('binary'),
@@ -455,7 +457,7 @@ export async function executeCursor(
   sink: Sink,
 ): Promise<string | undefined> {
   const isNew = portal.cursor === undefined
-  const cursor = (portal.cursor ??= newCursor(portal.statement, ++cursorsOf(session).last))
+  const cursor = (portal.cursor ??= newCursor(portal.statement, portal.sequence ?? 0))
   if (cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
   try {
     if (isNew) {
