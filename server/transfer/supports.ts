@@ -10,7 +10,7 @@ const isUsers = (catalog: string, oid: string): string =>
 /** By a table, a view, a type or a function; not by a range's own constructors. */
 const isUsed = (catalog: string, oid: string, oids = oid): string => `(${isUsers(catalog, oid)} AND EXISTS (
   SELECT FROM pg_depend u WHERE u.refclassid = '${catalog}'::regclass AND u.refobjid IN (${oids}) AND u.deptype = 'n'
-    AND u.classid = ANY ('{pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_policy,pg_trigger}'::regclass[])
+    AND u.classid = ANY ('{pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_trigger}'::regclass[])
     AND NOT EXISTS (SELECT FROM pg_depend i WHERE i.classid = u.classid AND i.objid = u.objid
       AND (i.deptype = 'e' OR (i.deptype = 'i' AND i.classid = 'pg_proc'::regclass)))))`
 
@@ -125,6 +125,7 @@ export const SUPPORT_OWNERS = [
     `SELECT format('ALTER %s OWNER TO %I', ${name}, pg_get_userbyid(${owner})) FROM ${from} ORDER BY o.oid`,
 )
 
+const OF_DICTIONARY = /^\w+ TEXT SEARCH DICTIONARY (.+?) (?:\(template|OWNER TO) /s
 const MAY_BE_SUPPORT = /^CREATE (COLLATION|TEXT SEARCH|OR REPLACE AGGREGATE|TYPE .* AS RANGE) /s
 
 export async function withoutKnownSupports(
@@ -134,5 +135,11 @@ export async function withoutKnownSupports(
   if (!statements.some((statement) => MAY_BE_SUPPORT.test(statement))) return statements
   const text = KINDS.map(({ from, head }) => `SELECT ${head} || ' ' FROM ${from} WHERE o.oid >= 16384`).join(' UNION ')
   const known = (await client.query<[string]>({ text, rowMode: 'array' })).rows.flat()
-  return statements.filter((statement) => !known.some((head) => statement.startsWith(head)))
+  const lacking = statements.filter((statement) => !known.some((head) => statement.startsWith(head)))
+  // Nor is a dictionary made that only such a configuration has used.
+  return lacking.filter((statement) => {
+    const name = OF_DICTIONARY.exec(statement)?.[1]
+    const isIn = (other: string): boolean => [',', "'", '\n'].some((end) => `${other}\n`.includes(`${name}${end}`))
+    return name === undefined || lacking.some(isIn) || !statements.some(isIn)
+  })
 }

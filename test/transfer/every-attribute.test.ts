@@ -74,6 +74,7 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     await execute(target, 'ready', own)
     await command('alopex-cli', 'import', join(folder, 'imported.jsonl'), ...at(target), '-d', 'ready')
     expect(await dump(target, 'ready')).toMatch(/loose \(provider = libc.*FOR word WITH simple;/s)
+    expect(await dump(target, 'ready')).not.toContain('stems')
   })
 
   test('a partition that is exported alone keeps its key, check and indexes', async () => {
