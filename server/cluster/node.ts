@@ -72,6 +72,8 @@ import { beginBehind, foundLog, loadRangeGroups, machineOf, openStoredLog, syncS
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
 const CATCH_UP_MS = 5000
+/** A new replica waits so long for the primary to count on it, which takes two of its looks. */
+const COUNTED_MS = 3 * LOOK_MS
 /** A primary that stops waits so long for its successor. */
 const STEP_DOWN_MS = 1000
 const REMOVED = 'this node was removed from its cluster'
@@ -208,8 +210,15 @@ export class Node implements Cluster {
       log.warn(
         `the nodes of this cluster have agreed on ${this.wantedPolicy}: ALTER SYSTEM SET alopex.replication = '${replication}' changes it`,
       )
+    if (isCopy && !this.#state.identity.isForReads) await this.#untilCounted()
     await this.#serving.reopen()
     this.#recovery.tellLost()
+  }
+
+  /** Whoever has added a node relies on it from when it is ready. */
+  async #untilCounted(): Promise<void> {
+    const end = performance.now() + COUNTED_MS
+    while (!this.#roster.isCounted && performance.now() < end) await sleep(20)
   }
 
   /**
@@ -497,7 +506,7 @@ export class Node implements Cluster {
     const { needsAll, apart, returning } = this.#agreement
     if (apart !== undefined) throw changingShape()
     const roster = this.#roster
-    const missed = returning && roster.missed[0]
+    const missed = returning && roster.missed
     if (missed !== undefined)
       throw sqlError('57P03', `nothing is written before the node "${missed}" has joined again`, {
         hint: 'It takes a new copy. Remove it only if it is gone for good.',
@@ -510,9 +519,10 @@ export class Node implements Cluster {
   }
   unconfirmed(): SqlError | undefined {
     const gone = this.#agreement.needsAll === true ? this.#outOfStep[0] : undefined
-    return (
-      gone && sqlError('AX003', `the write is committed, but the node "${this.#roster.nameOf(gone)}" may not have it`)
-    )
+    const name = gone === undefined ? this.#agreement.returning && this.#roster.missed : this.#roster.nameOf(gone)
+    return name === undefined
+      ? undefined
+      : sqlError('AX003', `the write is committed, but the node "${name}" may not have it`)
   }
   get #replicas(): readonly NodeId[] {
     return replicasOf(this.#roster.holders, this.#group.leader ?? this.#self)

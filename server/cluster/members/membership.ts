@@ -77,11 +77,12 @@ export class Membership {
   }
 
   look(): void {
-    this.#lookForLaggards()
-    this.#lookForVoters()
     const { returning, ...reunited } = this.#roster.agreement
-    if (returning !== undefined && this.#roster.missed.length === 0)
-      this.#propose(ofAgreement(), agreementBytes(reunited))
+    // One change is taken at a time. Peers that are back together can take over before the first commit.
+    if (returning !== undefined) this.#lookForVoters()
+    this.#lookForLaggards()
+    if (returning === undefined) this.#lookForVoters()
+    else if (this.#roster.unreturned.length === 0) this.#propose(ofAgreement(), agreementBytes(reunited))
   }
 
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */

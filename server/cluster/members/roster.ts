@@ -2,7 +2,7 @@
 
 import { CLUSTER } from '../../../replication/log/entry-store.ts'
 import type { Group } from '../../../replication/log/group.ts'
-import { everyone } from '../../../replication/raft/members.ts'
+import { everyone, VOTERS_MAX } from '../../../replication/raft/members.ts'
 import type { Members } from '../../../replication/raft/message.ts'
 import { countVotes } from '../../../replication/raft/quorum.ts'
 import type { RangeGroups } from '../../../replication/ranges/ranges.ts'
@@ -15,7 +15,7 @@ import type { RangeState } from '../../../storage/kv/kv.ts'
 import { SYSTEM_RANGE } from '../../../storage/router/directory.ts'
 import { Whereabouts } from '../../../storage/router/whereabouts.ts'
 import { type Contact, readContact } from './contact.ts'
-import { type Agreement, awaitedBy, readAgreement, replicasOf } from './policy.ts'
+import { type Agreement, awaitedBy, readAgreement, replicasOf, runsAhead } from './policy.ts'
 
 /** Who was not heard of for so long counts as gone. */
 export const SILENCE_MS = 3000
@@ -120,12 +120,29 @@ export class Roster {
     return { ...rest, voters: having(voters), outgoing: having(outgoing), learners: having(learners) }
   }
 
-  /** Of the peers that return, those that lack commits; none where the others are a quorum. */
-  get missed(): readonly string[] {
-    const { returning = [], inStep, needsAll } = this.agreement
-    const having = [...this.group.members.voters, ...inStep].map((node) => this.nameOf(node as NodeId))
-    const missed = returning.filter((name) => !having.includes(name))
-    return needsAll === true || 2 * missed.length > returning.length ? missed : []
+  /** Of the peers that return, those that commits do not wait for yet. */
+  get unreturned(): readonly string[] {
+    const { returning = [], inStep } = this.agreement
+    const { voters, outgoing } = this.group.members
+    const having = [...(outgoing.size > 0 ? outgoing : voters), ...inStep].map((node) => this.nameOf(node as NodeId))
+    return returning.filter((name) => !having.includes(name))
+  }
+  /** One of them, unless the others are a quorum. */
+  get missed(): string | undefined {
+    const { returning = [], needsAll } = this.agreement
+    const { unreturned } = this
+    return needsAll === true || 2 * unreturned.length > returning.length ? unreturned[0] : undefined
+  }
+  /** Commits wait for this node as the policy wants, and no vote is about to be given. */
+  get isCounted(): boolean {
+    const { agreement, members } = this
+    const mayGetVote =
+      members.learners.has(this.self) && members.learners.size > 1 && members.voters.size + 2 <= VOTERS_MAX
+    return (
+      (agreement.inStep.includes(this.self) || runsAhead(agreement, members)) &&
+      !mayGetVote &&
+      members.outgoing.size === 0
+    )
   }
 
   get isOnlyVoter(): boolean {
