@@ -112,11 +112,18 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
       if (error instanceof pg.DatabaseError && error.code !== '57P01') throw error
     },
   )
+  // Without a primary each question takes seconds.
+  const end = performance.now() + 60_000
   for (let tries = 0; ; tries++) {
     const now = await replicationStatus(connection).catch(() => undefined)
     const next = now?.nodes.find(({ role }) => role === 'primary')
     if (now !== undefined && next !== undefined && next.name !== primary.name) return now
-    if (tries === 100) throw new Error(`${primary.name} is the primary still`)
+    if (tries === 100 || performance.now() > end)
+      throw new Error(
+        next === undefined
+          ? 'no primary answers: see alopex-cli replication status'
+          : `${primary.name} is the primary still`,
+      )
     await new Promise((resolve) => setTimeout(resolve, 100))
   }
 }
