@@ -123,3 +123,21 @@ test('two voters that are removed at once are both gone', { timeout: LIMIT_MS },
   await a.start()
   expect(await ask(a, 'create table t ()')).toEqual([])
 })
+
+test('of two nodes both have each commit, right after a switchover too', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  const nodes = [a, await start('b', '--mode', 'replica', ...following(a))]
+  const IN_FORCE = 'select policy from alopex_replication where not pg_is_in_recovery()'
+  await untilAnswer(a, IN_FORCE, [['semi-sync']])
+  for (let round = 0; round < 4; round++, nodes.reverse()) {
+    let first: unknown[] = []
+    while (first.length === 0) {
+      // The session ends with its node's role.
+      if ((await ask(nodes[0]!, IN_FORCE).catch(() => [])).length > 0)
+        await ask(nodes[0]!, 'select alopex_switchover(null)').catch(String)
+      first = await ask(nodes[1]!, IN_FORCE).catch(() => [])
+    }
+    expect(first).toEqual([['semi-sync']])
+  }
+})

@@ -53,6 +53,7 @@ export class Membership {
   /** Who was asked to take over since this node became the primary, the latest last. */
   #asked: readonly NodeId[] = []
 
+  #handovers = 0
   #toldInStep: string | undefined
 
   constructor(options: MembershipOptions) {
@@ -87,6 +88,7 @@ export class Membership {
 
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */
   #lookForLaggards(): void {
+    if (this.#handovers > 0) return
     const agreement = this.#roster.agreement
     // Then a majority of the others takes over, in step or not.
     if (runsAhead(agreement, this.#roster.group.members)) {
@@ -340,7 +342,16 @@ export class Membership {
           hint: 'It takes a replica with rows that has caught up: select * from alopex_nodes.',
         },
       )
-    if (voters.has(target)) this.#roster.group.transfer(target)
+    this.#handovers++
+    await this.#handOver(target).finally(() => this.#handovers--)
+  }
+
+  async #handOver(target: NodeId): Promise<void> {
+    const { agreement, holders, self } = this.#roster
+    // The next primary's commits wait for this node from the first.
+    if (awaitedBy(agreement, holders, self).has(target))
+      await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
+    if (this.#roster.group.members.voters.has(target)) this.#roster.group.transfer(target)
     else
       this.#propose([
         { kind: 'voter', node: target },
