@@ -26,7 +26,7 @@ export async function serveThread(): Promise<void> {
     },
   })
   mirrors.furnishThread(spillFolder)
-  const [jobs, loans] = [serveFragments(mirrors), serveLoans(mirrors)]
+  const [jobs, loans] = [serveFragments(mirrors, { sliceMs: 4, staysInProcess: true }), serveLoans(mirrors)]
   port.on('message', (order: Order) => ('job' in order ? jobs(order) : loans(order)))
   mirrors.host.report({ kind: 'ready' })
 }

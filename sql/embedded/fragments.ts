@@ -28,12 +28,14 @@ export interface Turns {
   readonly sliceMs: number
   /** A job that cannot pause within so long is given back: no order reaches it meanwhile, not even a cancel. */
   readonly turnMsMax?: number
+  /** The rows go to another thread, not to another node. */
+  readonly staysInProcess?: boolean
   /** May stop the job. */
   beforeTurn?(job: number): void
 }
 
 /** Gives what orders are passed to. */
-export function serveFragments(mirrors: Mirrors, turns: Turns = { sliceMs: 4 }): (order: JobOrder) => void {
+export function serveFragments(mirrors: Mirrors, turns: Turns): (order: JobOrder) => void {
   const worker = new Worker(mirrors, turns)
   return (order) => worker.obey(order)
 }
@@ -154,7 +156,7 @@ class Worker {
         if (step !== SLICE_OVER) needsSession()
         yield
       } else if (step.length > 0) {
-        const rows = packRows(step)
+        const rows = packRows(step, this.#turns.staysInProcess)
         job.credit -= rows.length
         tell({ kind: 'rows', rows })
         if (job.credit <= 0 || x.sliceOver()) yield

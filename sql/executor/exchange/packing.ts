@@ -6,8 +6,8 @@ import { Decoder, Encoder } from '../memory/spill.ts'
 import type { RowBatch } from '../operator.ts'
 
 /** In memory of their own, which can be given away. */
-export function packRows(rows: readonly Row[]): Uint8Array {
-  const encoder = new Encoder()
+export function packRows(rows: readonly Row[], staysInProcess = false): Uint8Array {
+  const encoder = new Encoder(staysInProcess)
   encoder.reserve(rows.length * (4 + 9 * (rows[0]?.length ?? 0)))
   for (let i = 0; i < rows.length; i++) encoder.list(rows[i]!)
   return new Uint8Array(encoder.buffer.subarray(0, encoder.length))

@@ -79,10 +79,10 @@ export class Encoder {
   buffer: Buffer = Buffer.allocUnsafe(1 << 12)
   length = 0
   #view = viewOf(this.buffer)
-  readonly #isForFile: boolean
+  readonly #staysInProcess: boolean
   /** Otherwise a node of an earlier release may read it. */
-  constructor(isForFile = false) {
-    this.#isForFile = isForFile
+  constructor(staysInProcess = false) {
+    this.#staysInProcess = staysInProcess
   }
   reserve(bytes: number): void {
     if (this.length + bytes <= this.buffer.length) return
@@ -187,7 +187,7 @@ export class Encoder {
       this.float64(v.months)
       this.float64(v.days)
       this.value(v.micros)
-    } else if (v instanceof StoredJsonb && this.#isForFile) {
+    } else if (v instanceof StoredJsonb && this.#staysInProcess) {
       this.tag(TAG.storedJsonb)
       this.uint32(v.bytes.length)
       this.reserve(v.bytes.length)
