@@ -13,11 +13,10 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapInputs } from '../../plan/inputs.ts'
 import type { IndexBounds, Plan, Split } from '../../plan/plan.ts'
-import { DISABLED } from '../estimate.ts'
 import { alignedIn, BY_OUTER_ROW } from './aligned.ts'
 import { inTwoSteps } from './partial-aggregate.ts'
 import { asksSession, everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
-import { SEARCHED_BLOCK_COST, searchedBlocks } from './search-cost.ts'
+import { costOf, documentsIn, searchedBlocks, WIDE_BLOCK_COST } from './wide-values.ts'
 
 export interface GatherOptions {
   /** Other threads for one Gather, at most. */
@@ -42,6 +41,8 @@ const TABLES_MAX = 128
 export const PIECE_SHARE = 1 / 20
 /** Of the work, what may go into repeating things for more pieces than threads. */
 const REPEATED_SHARE = 1 / 20
+/** Of the rows with documents, so many may come back from their pieces. */
+const SIFTED_SHARE = 1 / 5
 /** Rows that a LIMIT with a parameter is taken to keep. */
 const LIMIT_GUESS = 1000
 
@@ -52,8 +53,9 @@ export function withGathers(
   options: GatherOptions,
 ): { readonly plan: Plan; readonly isSplit: boolean } {
   let splitCost = 0
+  const hasLimit = !everyPart(plan, (part) => !isPlan(part) || part.kind !== 'limit')
   const inPieces = replaced(plan, (part) => {
-    const split = splitOf(part, catalog, options)
+    const split = splitOf(part, catalog, options, hasLimit)
     if (split === undefined) return undefined
     splitCost += workOf(part, catalog)
     return gather(part, options.workers, split)
@@ -69,12 +71,9 @@ export function withGathers(
   return { plan: made, isSplit: made === inPieces && made !== plan }
 }
 
-/** Without what ways that are switched off add to it: they make no table larger. */
-export const costOf = (plan: Plan): number => plan.estimate.totalCost % DISABLED
-
-/** Its cost, with the vectors that it searches. */
+/** Its cost, with the vectors that it searches and the documents that it reads. */
 export const workOf = (plan: Plan, catalog: Catalog): number =>
-  costOf(plan) + SEARCHED_BLOCK_COST * searchedBlocks(plan, catalog)
+  costOf(plan) + WIDE_BLOCK_COST * (searchedBlocks(plan, catalog) + documentsIn(plan, catalog).blocks)
 
 const gather = (input: Plan, workers: number, split: Split | undefined): Plan => ({
   kind: 'gather',
@@ -106,7 +105,7 @@ function runsOnce(input: Plan, of: Plan): boolean {
   }
 }
 
-function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | undefined {
+function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions, hasLimit: boolean): Split | undefined {
   const isSort = plan.kind === 'sort' && plan.presorted === 0
   const isTop = isSort && plan.limit !== undefined
   const input = plan.kind === 'aggregate' || isSort ? plan.input : plan
@@ -120,7 +119,10 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const isAway = options.nodes > 0 && scans.some(({ table }) => options.away.includes(table))
   // A single other core is as well spent on reading these blocks ahead.
   const searched = options.workers > 1 ? searchedBlocks(plan, catalog) : 0
-  if (!isAway && scanCost * BLOCKS_SHARE + searched < options.blocksMin) return undefined
+  // How many documents pass a filter is a guess: the first few may do for a LIMIT.
+  const mayEndEarly = hasLimit && !isSort && (plan.kind !== 'aggregate' || plan.strategy === 'sorted')
+  const documents = mayEndEarly ? 0 : siftedBlocks(cut, isTop ? kept(plan) : plan.estimate.rows, catalog)
+  if (!isAway && scanCost * BLOCKS_SHARE + searched + documents < options.blocksMin) return undefined
   if (!isPortable(plan, catalog)) return undefined
   // A thread finds any row by its key, whichever piece it has. Another node may not hold that row.
   const readsAgain = !readsOnce(plan, scans)
@@ -147,7 +149,7 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   const rowsOfEach = plan.kind === 'aggregate' && plan.strategy !== 'sorted' ? estimate.rows : isTop ? kept(plan) : 0
   const repeated = repeatedCost(plan, joins)
   const ofEach = repeated + options.rowCost * rowsOfEach + options.setupCost * PIECE_SHARE
-  const shared = costOf(plan) + SEARCHED_BLOCK_COST * searched - repeated
+  const shared = costOf(plan) + WIDE_BLOCK_COST * (searched + documents) - repeated
   const threads = options.workers + nodes + 1
   const rows = rowsOfEach > 0 ? rowsOfEach * threads : estimate.rows
   // Rows that lie elsewhere have to travel anyway.
@@ -163,6 +165,13 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions): Split | 
   // The cost of a join's rows may be a wild guess; that of the scan is none.
   const piecesMax = Math.min((shared * REPEATED_SHARE) / ofEach, (1 + scanCost) / repeated)
   return { ...steps, scans, aligned, common, piecesMax }
+}
+
+/** The blocks of documents in these scans, if few rows come of them: to hand one to another thread costs more than to read it. */
+function siftedBlocks(scans: Split['scans'], rowsGiven: number, catalog: Catalog): number {
+  const read = scans.map((scan) => documentsIn(scan, catalog))
+  const isSifted = rowsGiven <= SIFTED_SHARE * read.reduce((sum, { rows }) => sum + rows, 0)
+  return isSifted ? read.reduce((sum, { blocks }) => sum + blocks, 0) : 0
 }
 
 /** Numerics, texts and the like: making one takes as long as reading a row or longer, though costs count it as one operator at most. */

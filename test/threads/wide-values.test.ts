@@ -1,4 +1,4 @@
-/** With three threads and the default costs, a large exact search is split, and finds what one thread finds. */
+/** With three threads and the default costs, a search in few rows of vectors or documents is split, and finds what one thread finds. */
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { startAlopex, type TestServer } from '../support/server.ts'
@@ -13,7 +13,7 @@ async function connect(options: string): Promise<pg.Client> {
   return client
 }
 const rows = async (client: pg.Client, text: string, values: unknown[] = []): Promise<string> =>
-  (await client.query({ text, values, rowMode: 'array' })).rows.join('\n')
+  JSON.stringify((await client.query({ text, values, rowMode: 'array' })).rows)
 
 const NEAR = `[${Array.from({ length: 1024 }, (_, i) => i % 9)}]`
 /** Spelled out, since TEST_THREADS changes them. */
@@ -34,6 +34,8 @@ beforeAll(async () => {
     create table parted_1 partition of parted for values with (modulus 2, remainder 1);
     insert into parted select id, kind, v from items;
     create table few as select * from items limit 500;
+    create table documents as select i as id, jsonb_build_object('kind', i % 50, 'price', i * 1.25, 'é', repeat('ü ', 1500)) as body
+      from generate_series(1, 12000) i;
     analyze`)
 }, 120_000)
 afterAll(async () => {
@@ -59,6 +61,18 @@ test.each<[string, unknown[]]>([
 })
 
 test.each([
+  `select * from documents where body @> '{"kind": 3}'`,
+  "select sum((body -> 'price')::numeric) from documents",
+  "select id, body - 'é', array[body] from documents order by body -> 'kind', id limit 3",
+])('is split: %s', async (query) => {
+  await expect.poll(() => rows(many, `explain analyze ${query}`)).toContain('Workers Launched: 2')
+  expect(await rows(many, query)).toBe(await rows(one, query))
+})
+
+test.each([
+  'table documents',
+  'select sum(id) from documents',
+  "select id from documents where body ->> 'kind' = '3' limit 50",
   'select id from few order by v <-> :near limit 5',
   'select v from items order by kind limit 5',
   'select id from items order by v <-> (select avg(v) from items) limit 5',
