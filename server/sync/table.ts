@@ -25,11 +25,14 @@ const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1,
 type Form = 'cast' | 'padded' | 'output'
 const formOf = (type: string, typmod: string): string =>
   `CASE WHEN ${type} >= ${FIRST_USER_OID} THEN 'output' WHEN ${type} = 'bpchar'::regtype AND ${typmod} < 0 THEN 'padded' ELSE 'cast' END`
-/** Of the column `a`, through its domains. */
+/** The type of the column `a`, and those beneath its domains. */
+const BASES = `WITH RECURSIVE bases (type, typmod, depth) AS (SELECT a.atttypid, a.atttypmod, 0 UNION ALL
+  SELECT typbasetype, typtypmod, depth + 1 FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'd')`
 const FORM = `CASE WHEN a.atttypid < ${FIRST_USER_OID} THEN ${formOf('a.atttypid', 'a.atttypmod')} ELSE (
-  WITH RECURSIVE bases (type, typmod, depth) AS (SELECT a.atttypid, a.atttypmod, 0 UNION ALL
-    SELECT typbasetype, typtypmod, depth + 1 FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'd')
-  SELECT ${formOf('type', 'typmod')} FROM bases ORDER BY depth DESC LIMIT 1) END`
+  ${BASES} SELECT ${formOf('type', 'typmod')} FROM bases ORDER BY depth DESC LIMIT 1) END`
+/** A domain over an enum has no "=": it is cast to that enum. */
+const CAST = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (${BASES} SELECT format('::%s.%I', typnamespace::regnamespace, typname)
+  FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'e' AND depth > 0) END`
 
 /** Of the column `a`: the labels and attributes in its type, by which its values print; NULL where there are none. */
 const SPELLING = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (
@@ -49,6 +52,7 @@ interface Described {
   readonly columns: string[]
   readonly types: string[]
   readonly forms: Form[]
+  readonly casts: string[]
   readonly referenced: string[]
   /** For each column, the schema of its type's "=". */
   readonly schemas: string[]
@@ -61,6 +65,7 @@ const TABLES = `
     array_agg(a.attname::text ORDER BY a.attnum) AS columns,
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
     array_agg(${FORM} ORDER BY a.attnum) AS forms,
+    array_agg(coalesce(${CAST}, '') ORDER BY a.attnum) AS casts,
     array_agg(coalesce((SELECT min(s.nspname::text) FROM pg_catalog.pg_type y
       JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
       JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
@@ -121,7 +126,7 @@ export class Table {
 
   constructor(
     work: Work,
-    { relation, trigger, args, columns, types, forms, referenced, schemas, mayHoldNames }: Described,
+    { relation, trigger, args, columns, types, forms, casts, referenced, schemas, mayHoldNames }: Described,
   ) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
@@ -147,10 +152,11 @@ export class Table {
     const textOf = (column: string): string =>
       formIn(column) === 'cast' ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
     const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
+    const compared = (column: string): string => quoted(column) + (casts[columns.indexOf(column)] ?? '')
     const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
     this.#keyText = `pg_catalog.to_jsonb(ARRAY[${parts.join(', ')}])::pg_catalog.text`
     this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map(textOf)].join(', ')}] AS texts`
-    this.#where = key.map((column, i) => `${quoted(column)} ${equals(column)} $${i + 1}`).join(' AND ')
+    this.#where = key.map((column, i) => `${compared(column)} ${equals(column)} $${i + 1}`).join(' AND ')
   }
 
   /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one, until they are joined (twins.ts). */

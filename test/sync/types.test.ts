@@ -65,3 +65,19 @@ test('blanks travel beside their value, which earlier releases take without them
   const values = "SELECT jsonb_path_query_array(history::jsonb, 'strict $[1][*][2]') FROM alopex_sync.rows"
   expect(await agreed([a, b], values)).toEqual([[['c', 'f', 'x ', 'there']]])
 })
+
+test.each([
+  ['feeling', 'good', 'bad'],
+  ['deep_feeling', 'good', 'bad'],
+  ['deep_word', 'Abc', 'b'],
+])('a key of the type %s', async (type, first, second) => {
+  const [a, b] = await pair(`CREATE TYPE mood AS ENUM ('good', 'bad'); CREATE DOMAIN feeling AS mood;
+    CREATE DOMAIN deep_feeling AS feeling;
+    CREATE EXTENSION citext; CREATE DOMAIN word AS citext; CREATE DOMAIN deep_word AS word;
+    CREATE TABLE t (id ${type} PRIMARY KEY, v int) WITH (alopex.sync = on)`)
+  await a.sql(`INSERT INTO t VALUES ('${first}', 1), ('${second}', 2)`)
+  await inSync(a)
+  await a.sql('DELETE FROM t WHERE v = 2; UPDATE t SET v = 3')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT id::text, v FROM t')).toEqual([[first, 3]])
+})
