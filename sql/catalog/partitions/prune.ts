@@ -243,7 +243,8 @@ function byRange(partitions: Partitions, wanted: readonly Wanted[]): Found {
       reached,
       orders.map(() => 'max'),
     ) < 0
-  if (fallback !== undefined && hasGap) found.add(fallback)
+  // A key with a NULL in a later column lies in no range, however its first ones compare.
+  if (fallback !== undefined && (hasGap || wanted.some((each) => !each.isPresent))) found.add(fallback)
   return found
 }
 
