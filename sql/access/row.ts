@@ -15,7 +15,7 @@
 import { invariant } from '../../storage/keys/invariant.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
-import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
+import { createByteWriter, type ResettableByteWriter, readUtf8 } from '../types/bytes.ts'
 import { readAscii } from '../types/short-text.ts'
 import type { RowStorage, Type, TypeLookup } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
@@ -188,7 +188,7 @@ const readers = {
   },
   /** `end`: a variable slot, whose sign is the mark for ASCII. */
   text(bytes: Buffer, view: DataView, start: number, base: number, end: number): string {
-    return end < 0 ? readAscii(bytes, view, start, base + (end & LENGTH)) : bytes.utf8Slice(start, base + end)
+    return end < 0 ? readAscii(bytes, view, start, base + (end & LENGTH)) : readUtf8(bytes, start, base + end)
   },
 }
 

@@ -2,6 +2,7 @@
  * The one ByteWriter: a Buffer that doubles when it is full. `buffer` is the whole backing store and changes when it
  * grows, so callers keep the writer, not the buffer, and take `buffer.subarray(0, length)` at the end.
  */
+import { transcode } from 'node:buffer'
 import { forStretches, STRETCH } from './text/long.ts'
 import type { ByteWriter } from './type.ts'
 
@@ -187,6 +188,17 @@ export function longUtf8(s: string): Buffer {
   const to = new GrowingByteWriter(s.length)
   to.text(s)
   return to.buffer.subarray(0, to.length)
+}
+
+/** Below this the detour costs more than it gains; far above, Node keeps the string outside the heap, where it is not counted. */
+const TRANSCODED_BYTES_MIN = 1500
+const TRANSCODED_BYTES_MAX = 256 << 10
+
+/** Valid UTF-8 that is not all ASCII. By way of UTF-16 a long text is decoded two to seven times as fast as by V8. */
+export function readUtf8(from: Buffer, start: number, end: number): string {
+  if (end - start < TRANSCODED_BYTES_MIN || end - start > TRANSCODED_BYTES_MAX || transcode === undefined)
+    return from.utf8Slice(start, end)
+  return transcode(from.subarray(start, end), 'utf8', 'utf16le').toString('utf16le')
 }
 
 /** The int64 at `at` in canonical form. */

@@ -43,5 +43,8 @@ export function isUtf8(bytes: Uint8Array): boolean {
   }
 }
 
+/** A browser's decoder needs no detour. */
+export const transcode = undefined
+
 export { Buffer }
 export default { Buffer, isAscii, isUtf8 }
