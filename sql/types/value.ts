@@ -127,6 +127,14 @@ export class Jsonb {
     const { root } = this
     return root instanceof Map ? root.get(key) : undefined
   }
+  /** Undefined: it is no array. */
+  get itemCount(): number | undefined {
+    return Array.isArray(this.root) ? this.root.length : undefined
+  }
+  /** Of an array; a negative index counts from its end. */
+  item(index: number): JsonNode | undefined {
+    return (this.root as readonly JsonNode[]).at(index)
+  }
 }
 
 const WEIGHED_DEPTH = 32

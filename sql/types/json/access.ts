@@ -15,7 +15,6 @@ import {
   contains,
   isArray,
   isObject,
-  isScalar,
   type JsonArray,
   jsonb,
   nodeAsText,
@@ -45,20 +44,26 @@ function step(node: JsonNode, name: string): JsonNode | undefined {
   return index === undefined ? undefined : node.at(index)
 }
 
+/** The same into a whole value, which need not make its tree. */
+function firstStep(value: Jsonb, name: string): JsonNode | undefined {
+  if (value.itemCount === undefined) return value.member(name)
+  const index = pathIndex(name)
+  return index === undefined ? undefined : value.item(index)
+}
+
 /** The node at the end of a path; a NULL in the path leads nowhere. */
 function nodeAt(value: Jsonb, path: readonly (string | null)[]): JsonNode | undefined {
   if (path.includes(null)) return undefined
-  const isMember = path.length > 0 && value.isObject
-  let at = isMember ? value.member(path[0]!) : value.root
-  for (let i = Number(isMember); i < path.length && at !== undefined; i++) at = step(at, path[i]!)
+  let at = path.length === 0 ? value.root : firstStep(value, path[0]!)
+  for (let i = 1; i < path.length && at !== undefined; i++) at = step(at, path[i]!)
   return at
 }
 
 const wrap = (node: JsonNode | undefined): Jsonb | null => (node === undefined ? null : jsonb(node))
 const textOf = (node: JsonNode | undefined): string | null => (node === undefined ? null : nodeAsText(node))
 /** jsonb treats a bare scalar as an array of one where it counts elements. */
-const elementAt = (node: JsonNode, index: number): JsonNode | undefined =>
-  isArray(node) ? node.at(index) : isScalar(node) ? ([node] as JsonArray).at(index) : undefined
+const elementAt = (value: Jsonb, index: number): JsonNode | undefined =>
+  value.itemCount !== undefined ? value.item(index) : value.isObject ? undefined : [value.root].at(index)
 
 const steps = (path: ArrayValue): readonly string[] | null =>
   path.elements.includes(null) ? null : (path.elements as readonly string[])
@@ -190,6 +195,9 @@ const floating =
 const order = (test: (order: number) => boolean): FunctionBody =>
   scalar((a: Jsonb, b: Jsonb) => test(compareTrees(a.root, b.root)))
 
+const areEqual = (a: Jsonb, b: Jsonb): boolean =>
+  a.isObject === b.isObject && a.itemCount === b.itemCount && compareTrees(a.root, b.root) === 0
+
 export const ACCESS_FUNCTIONS: FunctionTable = {
   json_object_field: onSpans(spanField, spanText),
   json_object_field_text: onSpans(spanField, spanAsText),
@@ -199,8 +207,8 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   json_extract_path_text: onSpans(spanPath, spanAsText),
   jsonb_object_field: scalar((value: Jsonb, name: string) => wrap(value.member(name))),
   jsonb_object_field_text: scalar((value: Jsonb, name: string) => textOf(value.member(name))),
-  jsonb_array_element: scalar((value: Jsonb, index: number) => wrap(elementAt(value.root, index))),
-  jsonb_array_element_text: scalar((value: Jsonb, index: number) => textOf(elementAt(value.root, index))),
+  jsonb_array_element: scalar((value: Jsonb, index: number) => wrap(elementAt(value, index))),
+  jsonb_array_element_text: scalar((value: Jsonb, index: number) => textOf(elementAt(value, index))),
   jsonb_extract_path: scalar((value: Jsonb, path: ArrayValue) => wrap(nodeAt(value, path.elements as string[]))),
   jsonb_extract_path_text: scalar((value: Jsonb, path: ArrayValue) => textOf(nodeAt(value, path.elements as string[]))),
 
@@ -210,11 +218,13 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
     throw refused(`cannot get array length of a ${span.kind === 'object' ? 'non-array' : 'scalar'}`)
   }),
   jsonb_array_length: scalar((value: Jsonb) => {
-    if (isArray(value.root)) return value.root.length
+    if (value.itemCount !== undefined) return value.itemCount
     throw refused(`cannot get array length of a ${isObject(value.root) ? 'non-array' : 'scalar'}`)
   }),
   json_typeof: scalar((text: string) => parseOutline(text).kind),
-  jsonb_typeof: scalar((value: Jsonb) => (value.isObject ? 'object' : nodeKind(value.root))),
+  jsonb_typeof: scalar((value: Jsonb) =>
+    value.isObject ? 'object' : value.itemCount === undefined ? nodeKind(value.root) : 'array',
+  ),
   json_strip_nulls: scalar((text: string) => stripSpan(text, parseSpans(text))),
   jsonb_strip_nulls: scalar((value: Jsonb) => jsonb(stripNulls(value.root))),
   jsonb_pretty: scalar((value: Jsonb) => printPretty(value.root)),
@@ -262,8 +272,8 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   jsonb_set_lax: scalar(setLax),
   jsonb_insert: scalar(insertPath),
 
-  jsonb_eq: order((n) => n === 0),
-  jsonb_ne: order((n) => n !== 0),
+  jsonb_eq: scalar(areEqual),
+  jsonb_ne: scalar((a: Jsonb, b: Jsonb) => !areEqual(a, b)),
   jsonb_lt: order((n) => n < 0),
   jsonb_le: order((n) => n <= 0),
   jsonb_gt: order((n) => n > 0),

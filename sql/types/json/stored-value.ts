@@ -7,7 +7,7 @@ import { isHeapTight } from '../heap.ts'
 import type { ByteWriter } from '../type.ts'
 import { Jsonb, type JsonNode } from '../value.ts'
 import { isScalar, printNode } from './node.ts'
-import { NodeReader, OBJECT, readNode, writeNode } from './stored.ts'
+import { ARRAY, NodeReader, OBJECT, readNode, writeNode } from './stored.ts'
 
 /** A shorter one's tree costs no more than its copy. A longer one is printed with pauses for others. */
 const BYTES_MIN = 24
@@ -25,6 +25,7 @@ export class StoredJsonb extends Jsonb {
   /** As Latin-1: a string lies in the heap, where its memory is counted. */
   readonly bytes: string
   #searches = 0
+  #itemCount: number | undefined
   /** The last search: several paths often lead through one large member. */
   #key: string | undefined
   #found: JsonNode | undefined
@@ -68,6 +69,16 @@ export class StoredJsonb extends Jsonb {
     this.#key = key
     this.#found = found
     return found
+  }
+
+  override get itemCount(): number | undefined {
+    if (this.bytes.charCodeAt(0) !== ARRAY) return undefined
+    return (this.#itemCount ??= this.#open().itemCount())
+  }
+
+  /** A second item is seldom the last one that is asked for, and may be the same again. */
+  override item(index: number): JsonNode | undefined {
+    return this.tree !== undefined || ++this.#searches > 1 ? super.item(index) : this.#open().item(index)
   }
 
   print(): string {

@@ -18,7 +18,7 @@ const TRUE = 2
 const STRING = 3
 const INT32 = 4
 const DECIMAL = 5
-const ARRAY = 6
+export const ARRAY = 6
 export const OBJECT = 7
 
 const [QUOTE, OPEN_BRACKET, BACKSLASH, CLOSE_BRACKET, OPEN_BRACE, CLOSE_BRACE] = [0x22, 0x5b, 0x5c, 0x5d, 0x7b, 0x7d]
@@ -137,6 +137,19 @@ export class NodeReader {
       this.#skip()
     }
     return undefined
+  }
+
+  /** Of an array; its first item is next. */
+  itemCount(): number {
+    this.#at++
+    return this.#count()
+  }
+
+  item(index: number): JsonNode | undefined {
+    const count = this.itemCount()
+    if (index < -count || index >= count) return undefined
+    for (let left = index < 0 ? count + index : index; left > 0; left--) this.#skip()
+    return this.read()
   }
 
   #skip(): void {
