@@ -13,7 +13,7 @@ export const cursorOf = (operator: Operator, x: Execution): Cursor =>
 
 export const opening = (open: (x: Execution) => Cursor): Operator => ({ open, run: (x) => stepsOf(open, x) })
 
-function* stepsOf(open: (x: Execution) => Cursor, x: Execution): Steps {
+export function* stepsOf(open: (x: Execution) => Cursor, x: Execution): Steps {
   const cursor = open(x)
   try {
     for (let step = cursor.next(); step !== undefined; step = cursor.next()) yield step

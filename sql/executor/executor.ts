@@ -129,6 +129,7 @@ function compileNode(plan: Plan, env: CompileEnv): Operator {
 /** The operator, counted when the execution asks for it. */
 function watched(plan: Plan, operator: Operator): Operator {
   return {
+    behind: operator.behind,
     run(x) {
       return x.instruments === undefined ? operator.run(x) : count(plan, operator, x, x.instruments)
     },

@@ -53,11 +53,12 @@ function* limited(
   tie: ((a: Row, b: Row) => boolean) | undefined,
   x: Execution,
 ): Steps {
-  let skip = offset
+  const rest = offset > 0 && x.instruments === undefined ? input.behind?.(x, offset) : undefined
+  let skip = rest === undefined ? offset : 0
   let count = limit
   let last: Row = []
   if (count === 0) return
-  for (const step of input.run(x)) {
+  for (const step of rest ?? input.run(x)) {
     if (step instanceof Pause) {
       yield step
       continue

@@ -55,6 +55,8 @@ export interface Operator {
   run(execution: Execution): Steps
   /** The same run without a generator (cursor.ts). */
   open?(execution: Execution): Cursor
+  /** The same run without its first rows, where these need not be made. Not under EXPLAIN ANALYZE, which counts them. */
+  readonly behind?: ((execution: Execution, skipped: number) => Steps) | undefined
 }
 
 /** It has to be closed, also at its end and after an error. */

@@ -115,13 +115,18 @@ export function compileRowLoop<S>(plan: Plan, env: CompileEnv, body: RowBody, pa
 }
 
 /** Rows that a join above a scan may make of one record before they are handed on. */
-const JOINED_ROWS_MAX = 16
+export const JOINED_ROWS_MAX = 16
 
-/** A join with a scan below its outer side, whose rows are made by one loop. Undefined: the plan is of another shape. */
-export function compileFusedJoin(plan: Plan, env: CompileEnv, ordinary: () => Operator): Operator | undefined {
-  if (env.mode === 'once' || plan.kind !== 'hash-join') return undefined
+/** Whether it is a join with a scan below its outer side, all in one loop. */
+export function isFusedJoin(plan: Plan, env: CompileEnv): boolean {
+  if (env.mode === 'once' || plan.kind !== 'hash-join') return false
   const { bottom, stages } = chainOf(plan, env)
-  if (stages.length === 0 || !isScan(bottom, env)) return undefined
+  return stages.length > 0 && isScan(bottom, env)
+}
+
+/** The rows of such a join. Undefined: the plan is of another shape. */
+export function compileFusedJoin(plan: Plan, env: CompileEnv, ordinary: () => Operator): Operator | undefined {
+  if (!isFusedJoin(plan, env)) return undefined
   const body: RowBody = (w) => {
     const row = rowSource(w, plan)
     w.lines.push(`out.push(${row})`)

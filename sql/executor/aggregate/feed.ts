@@ -189,7 +189,7 @@ function writeStep(w: CodeWriter, site: AggregateSite, body: string, state: stri
   const label = w.fresh('A')
   const write = (): void => {
     if (site.filter !== undefined) w.condition(site.filter, `break ${label}`)
-    const args = site.inputs.map((input) => w.value(input))
+    const args = site.inputs.map((input) => (site.counts ? w.presence(input) : w.value(input)))
     const tests = args.slice(0, site.strictInputs).filter((arg) => !w.isNotNull(arg))
     const step = site.counts ? `${state}++` : `${state} = ${body}.step(${[state, ...args].join(', ')})`
     w.lines.push(tests.length === 0 ? step : `if (${tests.map((arg) => `${arg} !== null`).join(' && ')}) ${step}`)

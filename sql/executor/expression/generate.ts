@@ -191,9 +191,8 @@ export class CodeWriter {
         return this.#unlessNull([arg], `!${arg}`, true)
       }
       case 'is-null': {
-        const arg = this.value(e.arg)
-        if (e.argIsRow) return this.#solid(`${this.#runtime('rowIsNull')}(${arg}, ${e.negated})`)
-        return this.#solid(`${arg} ${e.negated ? '!==' : '==='} null`)
+        if (e.argIsRow) return this.#solid(`${this.#runtime('rowIsNull')}(${this.value(e.arg)}, ${e.negated})`)
+        return this.#solid(`${this.presence(e.arg)} ${e.negated ? '!==' : '==='} null`)
       }
       case 'boolean-test': {
         const arg = this.value(e.arg)
@@ -240,6 +239,13 @@ export class CodeWriter {
       default:
         throw unplanned(e)
     }
+  }
+
+  /** As `value`, for whoever only asks whether it is NULL: a stored column is not decoded. */
+  presence(e: Expression): string {
+    const place = e.kind === 'column' ? this.#placeOf(e.index) : undefined
+    if (place === undefined) return this.value(e)
+    return place.isNull === undefined ? 'true' : this.#let(`${place.isNull} ? null : true`)
   }
 
   /** Writes statements that make a row of these values, and returns its name. */
@@ -362,7 +368,7 @@ export class CodeWriter {
     const [column, other] = first.kind === 'column' ? [first, second] : [second, first]
     if (column.kind !== 'column' || !isSameForPage(other)) return undefined
     if (site.body.stored.isFirstOnly === true && column !== first) return undefined
-    const place = this.#isRead(column.index) || this.#defined.has(column.index) ? undefined : this.#stored(column.index)
+    const place = this.#placeOf(column.index)
     if (place === undefined) return undefined
     const { stage, run } = site.body.stored
     const value = this.value(other)
@@ -379,8 +385,10 @@ export class CodeWriter {
     return tests.length === 0 ? this.#solid(source) : this.#let(`${tests.join(' || ')} ? null : ${source}`)
   }
 
-  #isRead(column: number): boolean {
-    return this.#blocks.some((block) => block.has(column))
+  /** In the page, of a column that has not been decoded. */
+  #placeOf(column: number): Stored | undefined {
+    const isValue = this.#defined.has(column) || this.#blocks.some((block) => block.has(column))
+    return isValue ? undefined : this.#stored?.(column)
   }
 
   /** The call as a JavaScript expression over variables, without the test for NULL. */

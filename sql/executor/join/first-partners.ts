@@ -251,7 +251,7 @@ function compilePass({ sort, scan, key }: Search, late: LateColumns | undefined,
   const loop = compileScanLoop<Heaps>(read, env, (w) => {
     w.lines.push(`const number = ${findSource('values', [w.value(key)])}; if (number < 0) continue`)
     if (scan.filter !== undefined) w.condition(scan.filter, 'continue')
-    w.lines.push('const { bound } = tops[number]')
+    w.lines.push('const top = tops[number], { bound } = top')
     const row = writeCandidate(w, sort.keys, read.columns)
     w.lines.push(`state.offer(number, ${row})`)
     return { before: 'const { values, tops } = state', after: '' }

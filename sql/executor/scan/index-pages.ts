@@ -123,15 +123,19 @@ export class IndexPages {
     else this.#take(equalPrefixes(way.index, way.bounds, values))
   }
 
-  /** `rows`: of a page that needs no gets. Undefined: the end. */
-  next(rows: number): Page | Pause | undefined {
+  /** `rows`: of a page that needs no gets. One of no more than `unwanted` rows is only good for its count. Undefined: the end. */
+  next(rows: number, unwanted = 0): Page | Pause | undefined {
     if (this.#listing !== undefined && !this.#listed(this.#listing)) return SLICE_OVER
     if (this.#named !== undefined) return this.#nextNamed(this.#named)
     if (this.#isAfterPage) {
       this.#isAfterPage = false
       if (this.#x.sliceOver()) return SLICE_OVER
     }
-    return this.#way.fetches ? this.#nextFetched() : this.#nextPage(rows)
+    if (!this.#way.fetches) return this.#nextPage(rows)
+    if (unwanted === 0) return this.#nextFetched()
+    const entries = this.#nextPage(rows)
+    this.#fetched += entries?.count ?? 0
+    return entries === undefined || entries.count <= unwanted ? entries : rowsNamedBy(entries, this.#x.txn)
   }
 
   /** Of the index itself. */

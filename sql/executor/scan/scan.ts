@@ -53,7 +53,7 @@ import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import { RowList } from '../../vector/row-list.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
-import { Given, opening, Stepping } from '../cursor.ts'
+import { Given, opening, Stepping, stepsOf } from '../cursor.ts'
 import { filtersRowByRow, fitsLoop } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
@@ -136,6 +136,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
     if (source.passing !== undefined) return opening((x) => new PageCursor(source, x))
     const span = rowSpan(env.catalog.databaseOid, source.table)
     return {
+      behind: skipping(source),
       *run(x) {
         source.counted(x).scans++
         yield* source.scanned(x, x.txn.scan(span, { valueBytes: source.valueBytes }), source.reading(x))
@@ -159,8 +160,11 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
     const decoder = (whole: IndexScan) => compilePages(whole, env)
     return withSmallTable(plan, { operator, counted: (x) => source.counted(x), decoder }, env)
   }
-  return opening((x) => new PageCursor(source, x))
+  return { ...opening((x) => new PageCursor(source, x)), behind: skipping(source) }
 }
+
+const skipping = (source: ScanSource): Operator['behind'] =>
+  source.plan.filter === undefined ? (x, skipped) => stepsOf(() => new PageCursor(source, x, skipped), x) : undefined
 
 /** Undefined: the scan does not look for the partners of outer rows. */
 function passingOf(plan: ScanPlan, asked: Expression | undefined, env: CompileEnv): PassingIndex | undefined {
@@ -841,8 +845,11 @@ class PageCursor implements Cursor {
   readonly #reading: Reading
   readonly #pages: Pages
   #rows = FIRST_ROWS
+  /** Rows still to be passed over; only without a filter. */
+  #unwanted: number
 
-  constructor(source: ScanSource, x: Execution) {
+  constructor(source: ScanSource, x: Execution, unwanted = 0) {
+    this.#unwanted = unwanted
     this.#source = source
     this.#x = x
     this.#reading = source.reading(x)
@@ -852,11 +859,14 @@ class PageCursor implements Cursor {
   next(): Step | undefined {
     const reading = this.#reading
     while (reading.failed === undefined) {
-      const page = this.#pages.next(this.#rows)
+      const unwanted = this.#unwanted
+      const page = this.#pages.next(unwanted > 0 ? Math.min(unwanted, BATCH_ROWS) : this.#rows, unwanted)
       if (page === undefined || page instanceof Pause) return page
+      this.#unwanted = Math.max(0, unwanted - page.count)
+      if (unwanted > 0 && page.count <= unwanted) continue
       this.#rows = BATCH_ROWS
       const out = this.#source.rowsOf(this.#x, reading, page)
-      if (out.length > 0) return out
+      if (out.length > unwanted) return unwanted > 0 ? out.slice(unwanted) : out
     }
     throw reading.failed.error
   }

@@ -1,5 +1,5 @@
 /**
- * The first rows of a scan, chosen inside its loop: no row is made whose first key lies beyond the best so far.
+ * The first rows of a scan, or of hash joins above one, chosen inside its loop: no row is made whose keys lie beyond the best so far.
  *
  *     ORDER BY v <-> (SELECT v FROM t WHERE id = 7) LIMIT 10
  *
@@ -15,10 +15,10 @@ import { compileRow } from '../expression/compile.ts'
 import { answeredTest } from '../expression/subplan.ts'
 import type { Execution, MutableRow, RowBatch, Steps } from '../operator.ts'
 import { newStretch, Pace, paced, stopOf } from '../pace.ts'
-import { rowSource } from '../row-loop.ts'
-import { answersIn, compileScanLoop } from '../scan/scan.ts'
+import { compileRowLoop, isFusedJoin, JOINED_ROWS_MAX, rowSource } from '../row-loop.ts'
+import { answersIn, compileScanLoop, type LoopBody } from '../scan/scan.ts'
 import { FirstRows } from './first-rows.ts'
-import { isOrderedByNumber, rowOrder, sortColumns } from './order.ts'
+import { rowOrder, sortColumns } from './order.ts'
 import { type Top, writeCandidate } from './top.ts'
 
 export type ScanTop = (x: Execution, wanted: number) => Steps
@@ -28,21 +28,21 @@ interface Choosing {
   readonly aside: RowBatch
 }
 
-/** Undefined: the input is no scan, the first key is no number, or a key has a subquery that depends on the row. */
+/** Undefined: the input is of another shape, or a key has a subquery that depends on the row. */
 export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: CompileEnv): ScanTop | undefined {
-  const projection = addsKeys(plan.input) ? plan.input : undefined
+  const projection = addsKeys(plan.input, env) ? plan.input : undefined
   const input: Plan = projection?.input ?? plan.input
   const added = projection?.targets.slice(input.columns.length) ?? []
   const expressions = [...added, ...plan.keys.map(({ expression }) => expression)]
-  const first = plan.keys[0]?.expression
-  if (env.mode === 'once' || first === undefined || !isOrderedByNumber(first.type)) return undefined
-  if (input.kind !== 'seq-scan' && (input.kind !== 'index-scan' || input.unique)) return undefined
+  if (env.mode === 'once' || plan.keys.length === 0) return undefined
+  const isJoin = isFusedJoin(input, env) && expressions.every((e) => fitsLoop(e, env))
+  if (!isJoin && input.kind !== 'seq-scan' && (input.kind !== 'index-scan' || input.unique)) return undefined
   const asks = expressions.some(hasSubquery)
   if (asks && !expressions.every((e) => fitsLoop(e, env) || answersIn(e, env).length > 0)) return undefined
   const tests = expressions.flatMap((e) => answersIn(e, env)).map(answeredTest)
   const areAnswered = (x: Execution): boolean => tests.every((test) => test(x))
 
-  const loop = compileScanLoop<Choosing>(input, env, (w) => {
+  const body: LoopBody = (w) => {
     const before = ['const { top, aside } = state', 'let { bound } = top']
     if (asks) {
       before.push(`const areAnswered = ${w.bind(areAnswered)}(x)`)
@@ -55,7 +55,10 @@ export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: Compi
     const row = writeCandidate(w, plan.keys, plan.input.columns)
     w.lines.push(`bound = top.offer(${row})`)
     return { before: before.join(';\n'), after: '' }
-  })
+  }
+  const loop = isJoin
+    ? compileRowLoop<Choosing>(input, { ...env, isDrained: true }, body, JOINED_ROWS_MAX)
+    : compileScanLoop<Choosing>(input, env, body)?.pages
   if (loop === undefined) return undefined
   const projected = projection && compileRow(projection.targets, env)
   const keys = sortColumns(plan.keys, plan.input.columns.length, env)
@@ -64,7 +67,7 @@ export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: Compi
     const best = new FirstRows(x, keys, order, wanted)
     const { top } = best
     const aside: RowBatch = []
-    for (const pause of loop.pages(x, { top, aside })) {
+    for (const pause of loop(x, { top, aside })) {
       if (pause !== undefined) yield pause
       if (best.isHeavy) yield* best.spill()
       if (aside.length === 0) continue
@@ -79,10 +82,10 @@ export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: Compi
 
 const hasSubquery = (e: Expression): boolean => some(e, ({ kind }) => kind === 'subplan')
 
-/** The planner puts keys with subqueries behind the scan's columns. */
-const addsKeys = (plan: Plan): plan is Extract<Plan, { kind: 'project' }> =>
+/** The planner puts keys with subqueries, and those like random(), behind the scan's columns. */
+const addsKeys = (plan: Plan, env: CompileEnv): plan is Extract<Plan, { kind: 'project' }> =>
   plan.kind === 'project' &&
-  plan.targets.some(hasSubquery) &&
+  (plan.targets.some(hasSubquery) || plan.targets.every((e) => fitsLoop(e, env))) &&
   plan.input.columns.every((_, at) => {
     const target = plan.targets[at]
     return target?.kind === 'column' && target.index === at

@@ -1,6 +1,6 @@
 /**
  * Sort. What fits into work_mem is sorted in memory (sort-rows.ts); more goes to files as sorted runs (sort-runs.ts). With a
- * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose first key is beyond them (scan-top.ts). Input that is ordered by leading
+ * limit a heap keeps the best rows (top.ts), and a scan below makes no row whose keys are beyond them (scan-top.ts). Input that is ordered by leading
  * keys already is sorted run by run. Many rows whose keys are numbers are packed first (sort-packed.ts).
  */
 
@@ -35,16 +35,15 @@ type SortPlan = Extract<Plan, { kind: 'sort' }>
 const HEAP_MAX = 100_000
 
 export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, {
-    ...env,
-    isDrained: true,
-    ...(plan.presorted === 0 ? { gathered: plan.input } : {}),
-  })
+  const below = { ...env, isDrained: true, ...(plan.presorted === 0 ? { gathered: plan.input } : {}) }
   const keys = sortColumns(plan.keys, plan.input.columns.length, env)
   const order = rowOrder(env.catalog, keys.columns)
   const limits = compileLimits(plan.limit, plan.offset, env)
   const limited = plan.limit !== undefined
   const scanTop = limited && plan.presorted === 0 ? compileScanTop(plan, env) : undefined
+  // Beside a loop it is rarely needed, and sorts within sorts would be compiled twice at each level.
+  let input = scanTop === undefined ? env.compilePlan(plan.input, below) : undefined
+  const unsorted = (x: Execution): Steps => (input ??= env.compilePlan(plan.input, below)).run(x)
   const lateTop = scanTop && compileLateTop(plan, env)
   const packed = compilePackedSort(keys)
   /** For rows that have their computed keys already. */
@@ -58,15 +57,15 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
       const { skip, count } = limited ? limits(x) : { skip: 0, count: Number.POSITIVE_INFINITY }
       const wanted = skip + count
       if (wanted === 0) return nothing()
-      if (plan.presorted > 0 && plan.presorted < plan.keys.length) return incremental(input.run(x), x, wanted)
+      if (plan.presorted > 0 && plan.presorted < plan.keys.length) return incremental(unsorted(x), x, wanted)
       // One batch: all of it is fetched before anything above can write.
       if (wanted <= BATCH_ROWS && lateTop !== undefined && x.instruments === undefined && !x.txn.hasBeneath)
         return lateTop(x, wanted)
       if (wanted <= HEAP_MAX && scanTop !== undefined && x.instruments === undefined) return scanTop(x, wanted)
-      if (wanted <= HEAP_MAX) return topRows(input.run(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
+      if (wanted <= HEAP_MAX) return topRows(unsorted(x), keys, order, wanted, x, () => note(x, 'top-N heapsort'))
       const noted = (method: string) => note(x, method)
-      if (packed === undefined) return sortAll(input.run(x), keys, order, env.catalog, x, noted)
-      return packed(input.run(x), x, noted, (steps) => sortAll(steps, extended, order, env.catalog, x, noted))
+      if (packed === undefined) return sortAll(unsorted(x), keys, order, env.catalog, x, noted)
+      return packed(unsorted(x), x, noted, (steps) => sortAll(steps, extended, order, env.catalog, x, noted))
     },
   }
 

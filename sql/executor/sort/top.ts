@@ -45,6 +45,12 @@ export class Top {
     return this.#heap.length === this.#wanted ? this.#heap[0]?.row : undefined
   }
 
+  /** Whether `offer` would pass it over. Only its keys are looked at. */
+  refuses(row: MutableRow): boolean {
+    const { last } = this
+    return last !== undefined && this.#order(row, last) >= 0
+  }
+
   /** Takes the row if it is among the best; answers the new bound. */
   offer(row: MutableRow): Value {
     const heap = this.#heap
@@ -86,7 +92,7 @@ export class Top {
   }
 }
 
-/** In a scan's loop, where `bound` is a Top's: passes over a row that lies beyond it. Gives the source of the row to offer. */
+/** In a scan's loop, where `top` and its `bound` are in sight: passes over a row that it would not take. Gives the source of the row to offer. */
 export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], columns: Plan['columns']): string {
   // All keys are computed for every row, and once: one may fail, or answer differently the next time.
   const computed = keys.flatMap(({ expression }) => (expression.kind === 'column' ? [] : [w.value(expression)]))
@@ -97,6 +103,12 @@ export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], colu
     w.lines.push(`if (${key} !== null && ${beyond}) continue`)
   }
   const read = columns.map(({ type, typmod }, index): Expression => ({ kind: 'column', index, type, typmod }))
+  const isKey = (index: number) => keys.some(({ expression: e }) => e.kind === 'column' && e.index === index)
+  // Other keys than numbers, ties and NULLs are compared before texts and documents are decoded.
+  if (columns.some(({ type }, index) => !isKey(index) && !isOrderedByNumber(type))) {
+    const bare = w.row([...read.map((each, index) => (isKey(index) ? w.value(each) : 'null')), ...computed])
+    w.lines.push(`if (top.refuses(${bare})) continue`)
+  }
   return w.row([...read.map((each) => w.value(each)), ...computed])
 }
 
