@@ -6,7 +6,7 @@
 import { randomUUID } from 'node:crypto'
 import { oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../error.ts'
-import { type AggregateTable, type FunctionTable, scalar } from '../function.ts'
+import { type AggregateTable, type FunctionTable, type StoredBody, scalar } from '../function.ts'
 import { trimSpace } from '../number/int.ts'
 import { wrongBinaryLength } from '../number/integer.ts'
 import type { ByteWriter, KeyEncoder, Type } from '../type.ts'
@@ -33,13 +33,35 @@ const nibble = (code: number): number => (code < 58 ? code - 48 : code - 87)
 /** Where each byte's two digits begin in the canonical text. */
 const UUID_DIGITS = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
 
+const uuidByte = (text: string, i: number): number =>
+  (nibble(text.charCodeAt(UUID_DIGITS[i]!)) << 4) | nibble(text.charCodeAt(UUID_DIGITS[i]! + 1))
+
 function writeUuid(text: string, to: Uint8Array, at: number): void {
-  for (let i = 0; i < 16; i++) {
-    const digit = UUID_DIGITS[i]!
-    to[at + i] = (nibble(text.charCodeAt(digit)) << 4) | nibble(text.charCodeAt(digit + 1))
-  }
+  for (let i = 0; i < 16; i++) to[at + i] = uuidByte(text, i)
 }
-const readUuid = (from: Buffer, at: number): string => hyphenated(from.toString('hex', at, at + 16))
+
+const HEX_DIGITS = Buffer.from('0123456789abcdef')
+const uuidText = Buffer.alloc(36, '-')
+
+/** In one piece: a string that is joined of five takes three times as long to make and use. */
+function readUuid(from: Buffer, at: number): string {
+  for (let i = 0; i < 16; i++) {
+    const byte = from[at + i]!
+    const digit = UUID_DIGITS[i]!
+    uuidText[digit] = HEX_DIGITS[byte >> 4]!
+    uuidText[digit + 1] = HEX_DIGITS[byte & 15]!
+  }
+  return uuidText.latin1Slice(0, 36)
+}
+
+/** From the end: those that are made by the clock begin alike. */
+const STORED_UUID_EQUALITY: StoredBody<Uint8Array> = {
+  stage: (bytes) => bytes,
+  run(bytes, start, _end, other: string) {
+    for (let i = 15; i >= 0; i--) if (bytes[start + i] !== uuidByte(other, i)) return false
+    return true
+  },
+}
 
 /** unsigned 32 bits; as strtoul does, a minus sign wraps around. */
 export function parseOid(text: string): number {
@@ -176,6 +198,7 @@ const smaller = scalar((a: Int64, b: Int64) => (a < b ? a : b))
 
 export const IDENTIFIER_FUNCTIONS: FunctionTable = {
   ...comparisons((op) => `uuid_${op}`, NATIVE),
+  uuid_eq: scalar((a: string, b: string) => a === b, { js: (a, b) => `(${a} === ${b})`, stored: STORED_UUID_EQUALITY }),
   ...comparisons((op) => `oid${op}`, NATIVE),
   ...comparisons((op) => `xid8${op}`, NATIVE),
   ...comparisons((op) => `tid${op}`, NATIVE),
