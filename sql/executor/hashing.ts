@@ -346,9 +346,12 @@ class ManyKeys implements KeyTable {
   }
   find(key: Row): number {
     let id = this.columns[0]!.find(key[0]!)
-    for (let i = 1; i < this.columns.length && id >= 0; i++)
-      id = this.pairs[i - 1]!.findPair(id, this.columns[i]!.find(key[i]!))
+    for (let i = 1; i < this.columns.length && id >= 0; i++) id = this.findNext(id, i, key[i]!)
     return id
+  }
+  /** `before`: the number of the columns before this one, or -1: then the value is not even hashed. */
+  findNext(before: number, column: number, value: Value): number {
+    return before < 0 ? -1 : this.pairs[column - 1]!.findPair(before, this.columns[column]!.find(value))
   }
   add(key: Row): number {
     let id = this.columns[0]!.add(key[0]!)
@@ -391,7 +394,6 @@ export function keyTable(catalog: Catalog, keys: readonly KeyColumn[], isJoined 
 export function findSource(table: string, values: readonly string[]): string {
   if (values.length === 0) return `${table}.find()`
   if (values.length === 1) return `${table}.column.find(${values[0]})`
-  return values
-    .map((value, i) => `${table}.columns[${i}].find(${value})`)
-    .reduce((before, next, i) => `${table}.pairs[${i - 1}].findPair(${before}, ${next})`)
+  const pair = `${table}.pairs[0].findPair(${table}.columns[0].find(${values[0]}), ${table}.columns[1].find(${values[1]}))`
+  return values.slice(2).reduce((before, value, i) => `${table}.findNext(${before}, ${i + 2}, ${value})`, pair)
 }
