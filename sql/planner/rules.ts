@@ -54,6 +54,7 @@ export const RULES = [
   // Groups.
   'drop-dependent-keys', // GROUP BY a primary key says all of its row (grouping.ts)
   'groups-by-dependent-order', // … so with LIMIT, an index of another column of that row gives the first groups (grouping.ts)
+  'distinct-by-key', // DISTINCT of columns with a primary key → GROUP BY; of one table alone, nothing (distinct.ts)
   'count-index-entries', // rows of which nothing is read are not fetched (scan.ts)
   'extremes-from-index', // min and max read an index's ends (extremes.ts)
   'top-of-groups', // DISTINCT ON and rank() <= n sort only the first rows of each group (group-top.ts)

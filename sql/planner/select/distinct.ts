@@ -2,13 +2,31 @@
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
+import { sameExpression } from '../../plan/walk.ts'
 import { COST } from '../estimate.ts'
 import type { JoinContext } from '../join/join-pair.ts'
 import type { Level } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
 import { groupTop } from './group-top.ts'
-import { groupCount, groupOrder, orderOfFirstGroups } from './grouping.ts'
+import { groupCount, groupKeys, groupOrder, orderOfFirstGroups, primaryKeyAmong } from './grouping.ts'
 import { sortPath, withTiesSorted } from './order.ts'
+
+/** ORMs ask for the DISTINCT of whole rows, which their primary key tells apart: the other columns need not be compared. */
+export function withDistinctByKey({ shared }: Level, query: Query): Query {
+  const { distinct, targets, from, groupBy, groupingSets, hasAggregates, having, windows } = query
+  if (distinct.kind !== 'all' || groupBy.length + windows.length > 0 || hasAggregates || groupingSets || having)
+    return query
+  const columns = targets.map(({ expression }) => expression)
+  if (!columns.every((e) => e.kind === 'var' && e.level === 0) || !shared.applies('distinct-by-key')) return query
+  const plain: Query = { ...query, distinct: { kind: 'none' } }
+  if (from.length === 1 && from[0]!.kind === 'relation')
+    return primaryKeyAmong(shared.catalog, query, from[0]!.relation, columns) === undefined ? query : plain
+  const keys = columns.flatMap((e, target) =>
+    columns.findIndex((other) => sameExpression(e, other)) < target ? [] : [{ target }],
+  )
+  const grouped = { ...plain, groupBy: keys }
+  return groupKeys(shared, grouped).length < keys.length ? grouped : query
+}
 
 export function distinctPath(c: JoinContext, path: Path, query: Query): Path {
   if (query.distinct.kind === 'none') return path

@@ -1,5 +1,7 @@
 /** GROUP BY, grouping sets and aggregates: what is computed below the groups, and how groups are found. */
 
+import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
+import { collationOf } from '../../plan/collation.ts'
 import type { AggregateCall, Expression } from '../../plan/expression.ts'
 import type { Query, Relation } from '../../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../../plan/walk.ts'
@@ -89,27 +91,39 @@ export function groupKeys({ catalog, applies }: Shared, query: Query): Expressio
   if (!applies('drop-dependent-keys')) return keys
   if (keys.length < 2 || query.groupingSets !== undefined || asksGrouping([query.targets, query.having, query.windows]))
     return keys
-  const columns = new Map<number, Set<number>>()
-  for (const key of keys)
-    if (key.kind === 'var' && key.level === 0)
-      columns.set(key.relation, (columns.get(key.relation) ?? new Set()).add(key.column))
-  for (const [at, named] of columns) {
-    const primary = primaryKeyOf(catalog, query.relations[at])
-    if (primary === undefined || named.size === primary.length || !primary.every((column) => named.has(column)))
-      columns.delete(at)
-    else columns.set(at, new Set(primary))
-  }
+  const relations = new Set(keys.flatMap((key) => (key.kind === 'var' && key.level === 0 ? [key.relation] : [])))
+  const primaries = new Map(Array.from(relations, (at) => [at, primaryKeyAmong(catalog, query, at, keys)]))
   return keys.filter(
-    (key) => key.kind !== 'var' || key.level > 0 || columns.get(key.relation)?.has(key.column) !== false,
+    (key) => key.kind !== 'var' || key.level > 0 || primaries.get(key.relation)?.includes(key.column) !== false,
   )
+}
+
+/** The columns of the relation's primary key, if no two of its rows are equal in these keys because of it. */
+export function primaryKeyAmong(
+  catalog: Shared['catalog'],
+  query: Query,
+  relation: number,
+  keys: readonly Expression[],
+): readonly number[] | undefined {
+  const isExact = (key: Expression) => hasByteEquality(catalog, collationOf(key)) && !isLooseRow(catalog, key)
+  const isKey = (column: number): boolean =>
+    keys.some(
+      (key) =>
+        key.kind === 'var' && key.level === 0 && key.relation === relation && key.column === column && isExact(key),
+    )
+  const primary = primaryKeyOf(catalog, query.relations[relation])
+  return primary?.every(isKey) === true ? primary : undefined
 }
 
 function primaryKeyOf(catalog: Shared['catalog'], relation: Relation | undefined): readonly number[] | undefined {
   if (relation?.kind !== 'table') return undefined
   const table = catalog.relation(relation.oid)
+  if (table?.virtual === true) return undefined
   // A key does not hold for the rows of those that inherit from its table.
   if (!relation.only && table?.partitioning === undefined && catalog.children(relation.oid).length > 0) return undefined
-  return table?.constraints.find((each) => each.type === 'p' && !each.deferrable)?.columns
+  const key = table?.constraints.find((each) => each.type === 'p' && !each.deferrable)
+  // Nor for partitions that have not been given it yet.
+  return key?.index !== undefined && catalog.relation(key.index)?.index?.valid === false ? undefined : key?.columns
 }
 
 /** The keys, and the columns of ORDER BY that a primary key among them decides: sorting by these too keeps a group together. */
@@ -118,13 +132,10 @@ export function withDependentOrder(
   query: Query,
   keys: readonly Expression[],
 ): Expression[] {
-  const isKey = (relation: number, column: number): boolean =>
-    keys.some((key) => key.kind === 'var' && key.level === 0 && key.relation === relation && key.column === column)
   const all = [...keys]
   for (const { expression: e } of applies('groups-by-dependent-order') ? ordersOf(query) : []) {
     if (e.kind !== 'var' || e.level > 0) continue
-    if (primaryKeyOf(catalog, query.relations[e.relation])?.every((column) => isKey(e.relation, column)))
-      addOnce(all, e)
+    if (primaryKeyAmong(catalog, query, e.relation, keys) !== undefined) addOnce(all, e)
   }
   return all
 }

@@ -36,7 +36,7 @@ import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
-import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct } from './distinct.ts'
+import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct, withDistinctByKey } from './distinct.ts'
 import {
   addOnce,
   aggregatePath,
@@ -215,7 +215,7 @@ const lockKeys = (query: Query): Expression[] =>
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, given))),
+    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, given)))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )
