@@ -74,6 +74,8 @@ function flattenAll(c: JoinContext, items: readonly FromItem[], members: Member[
   return inOrderOfWork(above, inside)
 }
 
+const SIDES = ['left', 'right'] as const
+
 /** Adds an item's members and conditions to a pool. `above`: what all of its rows will be asked. */
 function flatten(
   c: JoinContext,
@@ -101,7 +103,8 @@ function flatten(
     conditions.push(...on)
     return
   }
-  members.push(outerJoinMember(c, item))
+  const kept = item.type === 'full' ? SIDES.find((side) => rejectsPadded(c, above, relationsOf(item[side]))) : undefined
+  members.push(outerJoinMember(c, kept === undefined ? item : { ...item, type: kept }))
 }
 
 /** A condition that is never true for NULLs makes the padded rows of an outer join vanish: the join is an inner one. */
