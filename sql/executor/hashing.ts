@@ -5,7 +5,8 @@
  *
  *     ('a', 7)   'a' -> 0, 7 -> 3   (0, 3) -> 12
  *
- * Integers that lie close together index an array, other integers take an open-addressed table of doubles, the rest a Map.
+ * Integers that lie close together index an array, other integers take an open-addressed table of doubles, uuids one of
+ * their own, the rest a Map.
  */
 import { createHash } from 'node:crypto'
 import type { Oid } from '../../storage/keys/brand.ts'
@@ -20,6 +21,7 @@ import { hashRecord } from '../types/record/composite.ts'
 import { trimBlanks } from '../types/text/chars.ts'
 import type { Type } from '../types/type.ts'
 import type { ArrayValue, RecordValue, Row, Value } from '../types/value.ts'
+import { UuidTable } from './uuid-table.ts'
 
 export type HashKey = NonNullable<Type['hashKey']>
 
@@ -246,6 +248,7 @@ const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined:
     if (canonical !== undefined) return new MapColumn(canonical)
   }
   if (WHOLE.has(type)) return new WholeColumn(isJoined)
+  if (type === OID.uuid) return new UuidTable()
   if (IDENTICAL.has(type)) return new MapColumn(undefined)
   if (mayHoldLooseFields(catalog, type)) return new MapColumn(rowKey(catalog, type))
   return new MapColumn(hashKeyOf(catalog.type(type)))

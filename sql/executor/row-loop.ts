@@ -276,9 +276,15 @@ function writeJoin(w: CodeWriter, env: CompileEnv, plan: Join, side: number, nex
 
   w.lines.push(`let ${from} = 0, ${to} = ${plan.kind === 'nested-loop' ? count : 0}, ${found} = false`)
   if (plan.kind !== 'nested-loop') {
-    const keys = plan.outerKeys.map((key) => w.value(key))
+    const stored = plan.innerKeys[0]?.type === plan.outerKeys[0]?.type ? w.findStored(table, plan.outerKeys) : undefined
+    const find =
+      stored ??
+      findSource(
+        table,
+        plan.outerKeys.map((key) => w.value(key)),
+      )
     // The table has no key with a NULL in it.
-    w.lines.push(`const ${name('key')} = ${findSource(table, keys)}
+    w.lines.push(`const ${name('key')} = ${find}
       if (${name('key')} >= 0) {
         if (${offsets} === undefined) { ${from} = ${name('key')}; ${to} = ${from} + 1 }
         else { ${from} = ${offsets}[${name('key')}]; ${to} = ${offsets}[${name('key')} + 1] }

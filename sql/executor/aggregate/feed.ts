@@ -150,11 +150,13 @@ function writeGrouped(
   env: CompileEnv,
 ): ReturnType<RowBody> {
   const before = sites.map((_, k) => `const body${k} = state[0].bodies[${k}]`)
-  const all = plan.keys.map((key) => w.value(key))
+  const stored = strategy === 'hash' && plan.sets === undefined ? w.findStored('hashed0', plan.keys) : undefined
+  const all = stored === undefined ? plan.keys.map((key) => w.value(key)) : []
   wanted.forEach((set, i) => {
     const [groups, label] = [`groups${i}`, w.fresh('S')]
     const values = positionsOf(plan, set).map((position) => all[position]!)
-    const key = (): string => (values.length === 1 ? values[0]! : w.row(values))
+    const key = (): string =>
+      stored !== undefined ? w.value(plan.keys[0]!) : values.length === 1 ? values[0]! : w.row(values)
     const open = (): void => {
       const carried = (plan.carried ?? []).map((e) => w.value(e))
       w.lines.push(`group = ${groups}.open(${key()}${carried.length === 0 ? '' : `, ${w.row(carried)}`})`)
@@ -170,7 +172,7 @@ function writeGrouped(
         w.lines.push(`let group = ${groups}.count - 1`)
         w.block(`if (${['group < 0', ...differs].join(' || ')})`, open)
       } else {
-        w.lines.push(`let group = ${findSource(`hashed${i}`, values)}`)
+        w.lines.push(`let group = ${stored ?? findSource(`hashed${i}`, values)}`)
         w.block('if (group < 0)', () => {
           w.block(`if (${groups}.parts !== undefined)`, () => {
             const row = rowSource(w, plan.input)

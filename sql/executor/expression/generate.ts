@@ -248,6 +248,15 @@ export class CodeWriter {
     return place.isNull === undefined ? 'true' : this.#let(`${place.isNull} ? null : true`)
   }
 
+  /** Source that finds the only key, a uuid, in a KeyTable without decoding it. Undefined: they are other keys. */
+  findStored(table: string, [key, ...others]: readonly Expression[]): string | undefined {
+    const isUuid = key?.kind === 'column' && key.type === OID.uuid && others.length === 0
+    const place = isUuid ? this.#placeOf(key.index) : undefined
+    return (
+      place && `(${place.isNull ?? false} ? ${table}.findOne(null) : ${table}.column.findStored(v, ${place.start}))`
+    )
+  }
+
   /** Writes statements that make a row of these values, and returns its name. */
   row(values: readonly string[]): string {
     const name = this.fresh('row')

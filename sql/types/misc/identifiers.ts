@@ -29,14 +29,15 @@ function parseUuid(text: string): string {
   return hyphenated(text.replace(/[{}-]/g, '').toLowerCase())
 }
 
-const nibble = (code: number): number => (code < 58 ? code - 48 : code - 87)
+/** Without a branch, which the processor would guess wrong for every third digit. */
+const nibble = (code: number): number => (code & 15) + 9 * (code >> 6)
 /** Where each byte's two digits begin in the canonical text. */
 const UUID_DIGITS = [0, 2, 4, 6, 9, 11, 14, 16, 19, 21, 24, 26, 28, 30, 32, 34]
 
 const uuidByte = (text: string, i: number): number =>
   (nibble(text.charCodeAt(UUID_DIGITS[i]!)) << 4) | nibble(text.charCodeAt(UUID_DIGITS[i]! + 1))
 
-function writeUuid(text: string, to: Uint8Array, at: number): void {
+export function writeUuid(text: string, to: Uint8Array, at: number): void {
   for (let i = 0; i < 16; i++) to[at + i] = uuidByte(text, i)
 }
 
