@@ -2,7 +2,7 @@
  * The one ByteWriter: a Buffer that doubles when it is full. `buffer` is the whole backing store and changes when it
  * grows, so callers keep the writer, not the buffer, and take `buffer.subarray(0, length)` at the end.
  */
-import { transcode } from 'node:buffer'
+import { isAscii, transcode } from 'node:buffer'
 import { forStretches, STRETCH } from './text/long.ts'
 import type { ByteWriter } from './type.ts'
 
@@ -198,6 +198,8 @@ const TRANSCODED_BYTES_MAX = 256 << 10
 export function readUtf8(from: Buffer, start: number, end: number): string {
   if (end - start < TRANSCODED_BYTES_MIN || end - start > TRANSCODED_BYTES_MAX || transcode === undefined)
     return from.utf8Slice(start, end)
+  // V8 is quick up to the first other character.
+  if (isAscii(from.subarray(start, start + ((end - start) >> 1)))) return from.utf8Slice(start, end)
   return transcode(from.subarray(start, end), 'utf8', 'utf16le').toString('utf16le')
 }
 
