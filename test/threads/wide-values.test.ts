@@ -61,7 +61,7 @@ test.each<[string, unknown[]]>([
 })
 
 test.each([
-  `select * from documents where body @> '{"kind": 3}'`,
+  `select id from documents where body @> '{"kind": 3}'`,
   "select sum((body -> 'price')::numeric) from documents",
   "select id, body - 'é', array[body] from documents order by body -> 'kind', id limit 3",
 ])('is split: %s', async (query) => {
@@ -70,7 +70,7 @@ test.each([
 })
 
 test.each([
-  'table documents',
+  "select * from documents where body ->> 'deleted' is null",
   'select sum(id) from documents',
   "select id from documents where body ->> 'kind' = '3' limit 50",
   'select id from few order by v <-> :near limit 5',

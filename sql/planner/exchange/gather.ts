@@ -16,7 +16,7 @@ import type { IndexBounds, Plan, Split } from '../../plan/plan.ts'
 import { alignedIn, BY_OUTER_ROW } from './aligned.ts'
 import { inTwoSteps } from './partial-aggregate.ts'
 import { asksSession, everyPart, isPlan, isPortable, runsElsewhere } from './portable.ts'
-import { costOf, documentsIn, searchedBlocks, WIDE_BLOCK_COST } from './wide-values.ts'
+import { costOf, documentsIn, leavesDocuments, searchedBlocks, WIDE_BLOCK_COST } from './wide-values.ts'
 
 export interface GatherOptions {
   /** Other threads for one Gather, at most. */
@@ -119,9 +119,10 @@ function splitOf(plan: Plan, catalog: Catalog, options: GatherOptions, hasLimit:
   const isAway = options.nodes > 0 && scans.some(({ table }) => options.away.includes(table))
   // A single other core is as well spent on reading these blocks ahead.
   const searched = options.workers > 1 ? searchedBlocks(plan, catalog) : 0
-  // How many documents pass a filter is a guess: the first few may do for a LIMIT.
-  const mayEndEarly = hasLimit && !isSort && (plan.kind !== 'aggregate' || plan.strategy === 'sorted')
-  const documents = mayEndEarly ? 0 : siftedBlocks(cut, isTop ? kept(plan) : plan.estimate.rows, catalog)
+  // How many documents pass a filter is a guess: all may, or the first few may do for a LIMIT.
+  const isBounded = isTop || (plan.kind === 'aggregate' && plan.strategy !== 'sorted')
+  const sifts = isBounded || (!hasLimit && leavesDocuments(plan, catalog))
+  const documents = sifts ? siftedBlocks(cut, isTop ? kept(plan) : plan.estimate.rows, catalog) : 0
   if (!isAway && scanCost * BLOCKS_SHARE + searched + documents < options.blocksMin) return undefined
   if (!isPortable(plan, catalog)) return undefined
   // A thread finds any row by its key, whichever piece it has. Another node may not hold that row.

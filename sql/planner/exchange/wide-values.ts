@@ -2,11 +2,13 @@
  * What vectors and documents cost beyond a plan's estimate. The planner takes all rows to be equally wide, which is enough to choose
  * among the ways to one table. Whether threads pay depends on the bytes: 10,000 embeddings may fill as many blocks as 500,000 orders.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { some } from '../../plan/walk.ts'
 import { elementOfType, packedLength } from '../../types/vector/packed.ts'
 import { COST, DISABLED } from '../estimate.ts'
 import { everyPart } from './portable.ts'
@@ -85,6 +87,15 @@ export function documentsIn(plan: Plan, catalog: Catalog): Documents {
       (documents = isScan(plan) ? scannedDocuments(plan, catalog) : documentsBelow(plan, catalog)),
     )
   return documents
+}
+
+/** Whether it gives other columns of a scan than its documents. */
+export function leavesDocuments(plan: Plan, catalog: Catalog): boolean {
+  if (plan.kind !== 'project' || !isScan(plan.input)) return false
+  const isGiven = (index: number) =>
+    plan.targets.some((target) => some(target, (e) => e.kind === 'column' && e.index === index))
+  const wanted = plan.input.wanted.filter((_, index) => isGiven(index))
+  return scannedDocuments({ ...plan.input, wanted }, catalog).blocks === 0
 }
 
 function documentsBelow(plan: Plan, catalog: Catalog): Documents {
