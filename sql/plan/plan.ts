@@ -513,6 +513,8 @@ export interface PlannedStatement {
   /** Number of `outer` slots and of with-slots. */
   readonly outerSlots: number
   readonly cteSlots: number
+  /** A DISTINCT relies on a primary key. That does not hold in a transaction that `hasBeneath`. */
+  readonly isDistinctByKey?: boolean
   readonly reads: readonly Oid[]
   /** Tables whose rows are changed or locked. */
   readonly writes: readonly Oid[]

@@ -35,6 +35,7 @@ export interface Shared {
   readonly sizes: TableSizes
   outerSlots: number
   cteSlots: number
+  isDistinctByKey?: boolean
   subplans: number
   /** Queries and joins that were planned a second time, in another way. */
   secondPlans: number

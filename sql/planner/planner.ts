@@ -65,6 +65,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     locks: tableLocks(shared),
     command: query.replaces ?? query.command,
     catalogVersion: catalog.version,
+    isDistinctByKey: shared.isDistinctByKey === true,
   }
 }
 

@@ -135,6 +135,7 @@ export interface StatementHost {
   readonly sizes: TableSizes
   readonly tempNamespace: Oid
   readonly strings: BodyReader
+  readonly transaction?: { readonly txn: { readonly hasBeneath: boolean } | undefined }
   /** Makes its deadline the one that holds. */
   takeTurn?(): void
 }
@@ -411,6 +412,8 @@ const fittings = new WeakMap<PreparedQuery, { readonly fitting: Fitting; readonl
 
 /** The query as it is best run with these values, and with no others (fitted-plans.ts). It holds the same locks. */
 export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: readonly Value[]): PreparedQuery {
+  const query = seesKeysTwice(host) ? distinctByKey.get(prepared.planned.plan) : undefined
+  if (query !== undefined) return withPlan(host, prepared, planOnly(host, query))
   const known = prepared.point === undefined && values.length > 0 ? fittings.get(prepared) : undefined
   if (known === undefined || prepared.catalogVersion !== host.catalog.version) return prepared
   const own = known.fitting.planFor(
@@ -418,12 +421,16 @@ export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: r
     () => host.settings.get('plan_cache_mode'),
     () => planOnly(host, known.allowed, values, undefined, true),
   )
-  if (own === undefined) return prepared
+  return own === undefined ? prepared : withPlan(host, prepared, own)
+}
+
+function withPlan(host: StatementHost, prepared: PreparedQuery, own: PlannedStatement): PreparedQuery {
   const operator = compilePlan(own.plan, compileEnv(host.catalog, chooseMode(own.plan, false)))
   return {
     ...prepared,
     planned: { ...prepared.planned, plan: own.plan, outerSlots: own.outerSlots, cteSlots: own.cteSlots },
     operator,
+    point: undefined,
   }
 }
 
@@ -471,7 +478,8 @@ export function planOnly(
   folded?: FoldNotes,
   isForPeekAlone = false,
 ): PlannedStatement {
-  return plan(query, host.catalog, {
+  const disabled = rulesIn(host.settings.get(DISABLED_RULES))
+  const planned = plan(query, host.catalog, {
     sizes: host.sizes,
     tempNamespace: host.tempNamespace,
     peek: (e) => presentValue(e, host.catalog, host.context, peek),
@@ -479,9 +487,15 @@ export function planOnly(
     fold: (e) => constantFold(e, host.catalog, host.context, folded, isForPeekAlone ? peek : undefined),
     tester: (e) => constantTester(e, host.catalog, host.context),
     enabled: (name) => host.settings.bool(name),
-    disabledRules: rulesIn(host.settings.get(DISABLED_RULES)),
+    disabledRules: seesKeysTwice(host) ? new Set([...disabled, 'distinct-by-key']) : disabled,
   })
+  if (planned.isDistinctByKey === true) distinctByKey.set(planned.plan, query)
+  return planned
 }
+
+/** The queries of such plans, to be planned again for a transaction that may see two rows with one key. */
+const distinctByKey = new WeakMap<PlannedStatement['plan'], Query>()
+const seesKeysTwice = (host: StatementHost): boolean => host.transaction?.txn?.hasBeneath === true
 
 export function fieldOf(catalog: Catalog, column: ColumnInfo, tableOid: Oid = oid(0), columnNumber = 0): Field {
   const type = column.type === OID.unknown ? OID.text : column.type

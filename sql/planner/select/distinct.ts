@@ -5,7 +5,7 @@ import type { Query } from '../../plan/query.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { COST } from '../estimate.ts'
 import type { JoinContext } from '../join/join-pair.ts'
-import type { Level } from '../level.ts'
+import type { Level, Shared } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies } from '../path.ts'
 import { groupTop } from './group-top.ts'
 import { groupCount, groupKeys, groupOrder, orderOfFirstGroups, primaryKeyAmong } from './grouping.ts'
@@ -13,11 +13,16 @@ import { sortPath, withTiesSorted } from './order.ts'
 
 /** ORMs ask for the DISTINCT of whole rows, which their primary key tells apart: the other columns need not be compared. */
 export function withDistinctByKey({ shared }: Level, query: Query): Query {
-  const { distinct, targets, from, groupBy, groupingSets, hasAggregates, having, windows } = query
-  if (distinct.kind !== 'all' || groupBy.length + windows.length > 0 || hasAggregates || groupingSets || having)
-    return query
+  const made = query.distinct.kind === 'all' && shared.applies('distinct-by-key') ? byKey(shared, query) : query
+  shared.isDistinctByKey ||= made !== query
+  return made
+}
+
+function byKey(shared: Shared, query: Query): Query {
+  const { targets, from, groupBy, groupingSets, hasAggregates, having, windows } = query
+  if (groupBy.length + windows.length > 0 || hasAggregates || groupingSets || having) return query
   const columns = targets.map(({ expression }) => expression)
-  if (!columns.every((e) => e.kind === 'var' && e.level === 0) || !shared.applies('distinct-by-key')) return query
+  if (!columns.every((e) => e.kind === 'var' && e.level === 0)) return query
   const plain: Query = { ...query, distinct: { kind: 'none' } }
   if (from.length === 1 && from[0]!.kind === 'relation')
     return primaryKeyAmong(shared.catalog, query, from[0]!.relation, columns) === undefined ? query : plain
