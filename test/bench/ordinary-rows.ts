@@ -42,6 +42,16 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
   const articles = `${(rows / 20).toLocaleString('en-US')} ordinary articles with a tsvector`
   return [
     step(`${orders}: select all`, () => 'select * from bench_orders'),
+    step(`${orders}: the first ten by a text`, () => 'select * from bench_orders order by link limit 10'),
+    step(
+      `${orders}: the first ten of DISTINCT *`,
+      () => 'select distinct * from bench_orders order by placed desc limit 10',
+    ),
+    step(
+      `${orders}: ten behind an OFFSET of half`,
+      () => `select * from bench_orders order by id limit 10 offset ${rows / 2}`,
+    ),
+    step(`${orders}: a join by uuid`, () => 'select count(*) from bench_orders a join bench_orders b using (token)'),
     step(
       `${orders}: COPY in of CSV`,
       (server) => `create table bench_again (like bench_orders including all); copy bench_again from ${file(server)}`,
