@@ -40,14 +40,8 @@ export function compileExact(
   const from = rowsPlan(plan, conditions, true)
   const distanceAt = plan.wanted.length
   const columns = [...from.columns.slice(0, distanceAt), DISTANCE_COLUMN, KEY_COLUMN]
-  // What stands in the place of the sort's input: `measure` makes its rows.
-  const measured: Plan = {
-    kind: 'project',
-    input: from,
-    targets: columns.map((column, i) => columnAt(i, column)),
-    columns,
-    estimate: plan.estimate,
-  }
+  // In the place of the sort's input, and with nothing below that it could read by itself: `measure` makes its rows.
+  const measured: Plan = { kind: 'gathered', columns, estimate: plan.estimate }
   /** Of the run that is being started; read at once. */
   let starting: { readonly run: Run; readonly only: Only | undefined } | undefined
   let scan: Operator | undefined
