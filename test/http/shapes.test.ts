@@ -1,5 +1,6 @@
 /** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
 import { expect, test } from 'vitest'
+import { VERSION } from '../../replication/transport/version.ts'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { connect, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
@@ -293,4 +294,21 @@ test("a replica's door says to try again only where nothing was written", { time
     )
   await writing
   expect(await sql(a, `select id from t where id = any ('{${refused}}')`)).toEqual([])
+})
+
+test('a peer that has missed its welcome is let in again', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await sql(a, 'create table t (id int primary key)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)
+  await sql(a, 'alter cluster set consistency = cp, quorum = majority')
+  await b.kill()
+  const inserted = (node: TestServer) => sql(node, 'insert into t values (1) on conflict do nothing').catch(String)
+  await expect.poll(() => inserted(a)).toContain('before the node "b" has joined again')
+  const asked = { name: 'b', address: `${b.host}:${b.port}`, port: await freePort(), version: VERSION }
+  await sql(a, `select alopex_node_join('${JSON.stringify(asked)}')`)
+  await a.kill()
+  await Promise.all([a.start(), b.start()])
+  await expect.poll(() => inserted(b)).toEqual([])
 })

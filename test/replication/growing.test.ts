@@ -141,3 +141,17 @@ test('of two nodes both have each commit, right after a switchover too', { timeo
     expect(first).toEqual([['semi-sync']])
   }
 })
+
+test('of two nodes the primary does not hand over to a silent one', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  await untilAnswer(a, 'select policy from alopex_replication', [['semi-sync']])
+  process.kill(b.pid, 'SIGSTOP')
+  try {
+    await expect(ask(a, "select alopex_switchover('b')")).rejects.toMatchObject({ code: '55000' })
+    expect(await ask(a, 'create table t ()')).toEqual([])
+  } finally {
+    process.kill(b.pid, 'SIGCONT')
+  }
+})

@@ -252,7 +252,11 @@ export class Membership {
       throw sqlError('55000', 'the nodes of this cluster are on several machines', {
         hint: 'Start this one with --host or --advertise, and with a token.',
       })
-    if ([...contacts.values()].some((contact) => contact.name === name))
+    const namesake = [...contacts].find(([, contact]) => contact.name === name)?.[0]
+    // A peer that was stopped before it had noted its welcome asks again, and commits may be waiting for it.
+    if (namesake !== undefined && this.#roster.unreturned.includes(name) && !this.#roster.isThere(namesake))
+      await this.remove(name)
+    else if (namesake !== undefined)
       throw sqlError('42710', `a node named "${name}" is a member already`, {
         hint: `Give it another --name; if that node is gone for good: alopex-cli replication remove ${name}.`,
       })
@@ -352,12 +356,20 @@ export class Membership {
     if (awaitedBy(agreement, holders, self).has(target))
       await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
     if (this.#roster.group.members.voters.has(target)) this.#roster.group.transfer(target)
-    else
+    else {
+      // The only vote is not given to a node that has just gone silent.
+      const { index } = this.#roster.group.last
+      await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
       this.#propose([
         { kind: 'voter', node: target },
-        { kind: 'learner', node: this.#roster.self },
+        { kind: 'learner', node: self },
       ])
-    for (let waited = 0; this.#roster.group.leader === this.#roster.self; waited += 10) {
+    }
+    await this.#awaitSuccessor(() => this.#roster.group.leader !== self)
+  }
+
+  async #awaitSuccessor(isSoFar: () => boolean): Promise<void> {
+    for (let waited = 0; !isSoFar(); waited += 10) {
       if (waited > this.#options.clusterTimeoutMs())
         throw sqlError('55000', 'the replica did not take over: this node is the primary still')
       await sleep(10)

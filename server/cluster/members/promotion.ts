@@ -133,7 +133,11 @@ export class Promotions {
   /** Those who can be promoted, and have not been heard of since the start. */
   get unheard(): readonly NodeId[] {
     if (this.#roster.agreement.isDistributed) return []
-    return replicasOf(this.#roster.holders, this.#roster.self).filter((node) => !this.#heard.has(node))
+    // Peers may need a primary to let them in, which writes nothing before they are back.
+    const awaited = this.#roster.missed === undefined ? [] : this.#roster.unreturned
+    return replicasOf(this.#roster.holders, this.#roster.self).filter(
+      (node) => !this.#heard.has(node) && !awaited.includes(this.#roster.nameOf(node)),
+    )
   }
 
   /** Those that are there and have rows, and who of them has more of the log than this node. */

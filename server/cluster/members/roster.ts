@@ -120,18 +120,24 @@ export class Roster {
     return { ...rest, voters: having(voters), outgoing: having(outgoing), learners: having(learners) }
   }
 
-  /** Of the peers that return, those that commits do not wait for yet. */
+  /** On the primary: the replicas that commits wait for, or that keep up where commits wait for none. */
+  get #backing(): readonly NodeId[] {
+    const { agreement, holders, self } = this
+    const { voters, outgoing } = holders
+    const keepsUp = (node: NodeId): boolean => runsAhead(agreement, this.group.members) && this.hasCaughtUp(node)
+    return replicasOf(holders, self).filter(
+      (node) => (outgoing.size > 0 ? outgoing : voters).has(node) || agreement.inStep.includes(node) || keepsUp(node),
+    )
+  }
+  /** Of the peers that return, those that are not among them yet. */
   get unreturned(): readonly string[] {
-    const { returning = [], inStep } = this.agreement
-    const { voters, outgoing } = this.group.members
-    const having = [...(outgoing.size > 0 ? outgoing : voters), ...inStep].map((node) => this.nameOf(node as NodeId))
-    return returning.filter((name) => !having.includes(name))
+    const back = [this.self, ...this.#backing].map((node) => this.nameOf(node))
+    return (this.agreement.returning ?? []).filter((name) => !back.includes(name))
   }
   /** One of them, unless the others are a quorum. */
   get missed(): string | undefined {
-    const { returning = [], needsAll } = this.agreement
     const { unreturned } = this
-    return needsAll === true || 2 * unreturned.length > returning.length ? unreturned[0] : undefined
+    return this.agreement.needsAll === true || unreturned.length > this.#backing.length ? unreturned[0] : undefined
   }
   /** Commits wait for this node as the policy wants, and no vote is about to be given. */
   get isCounted(): boolean {
