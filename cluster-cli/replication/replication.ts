@@ -114,9 +114,10 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
   )
   // Without a primary each question takes seconds.
   const end = performance.now() + 60_000
+  const impatient = { ...connection, connectionTimeoutMillis: 15_000, query_timeout: 15_000 }
   for (let tries = 0; ; tries++) {
-    const now = await replicationStatus(connection).catch(() => undefined)
-    const next = now?.nodes.find(({ role }) => role === 'primary')
+    const now = await replicationStatus(impatient).catch(() => undefined)
+    const next = now?.nodes.find(({ state }) => state === 'leading')
     if (now !== undefined && next !== undefined && next.name !== primary.name) return now
     if (tries === 100 || performance.now() > end)
       throw new Error(
