@@ -16,6 +16,7 @@ const DEFERRED = [
   'sql/binder/rewrite/rules.ts',
   'sql/binder/select/search-cycle.ts',
   'sql/catalog/functions/functions-',
+  'sql/catalog/partitions/prune.ts',
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
   'sql/executor/aggregate/grouping-sets.ts',
@@ -34,6 +35,7 @@ const DEFERRED = [
   'sql/types/datetime/to-char.ts',
   'sql/types/extension/trigram.ts',
   'sql/types/geometry/areas.ts',
+  'sql/types/json/change.ts',
   'sql/types/json/path/execute.ts',
   'sql/types/json/path/parse.ts',
   'sql/types/number/numeric-math.ts',
@@ -52,6 +54,7 @@ const DEFERRED_TABLES = [
   'sql/types/number/to-char.ts',
   'sql/types/range-types/',
   'sql/types/text/format.ts',
+  'sql/types/text/regexp.ts',
   'sql/types/tsearch/',
 ]
 

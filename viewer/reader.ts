@@ -144,7 +144,8 @@ export class SnapshotReader {
   async #statement({ node, text }: ParsedStatement, values?: readonly unknown[]): Promise<Answer> {
     const run = () => this.#run(text, values)
     // SET TRANSACTION is refused under a savepoint.
-    if (this.#session.transactionStatus !== 'T' || 'TransactionStmt' in node || 'VariableSetStmt' in node)
+    const setsMode = 'VariableSetStmt' in node && /^transaction/i.test(node.VariableSetStmt.name ?? '')
+    if (this.#session.transactionStatus !== 'T' || 'TransactionStmt' in node || setsMode)
       return await this.#repeated(run)
     await this.#run(`savepoint ${SAVEPOINT}`)
     const answer = await this.#repeated(async () => {

@@ -170,6 +170,12 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       'DECLARE c CURSOR WITH HOLD FOR VALUES (1), (2), (3); COMMIT; FETCH c; SELECT max(price) FROM products; FETCH c',
       '2',
     ],
+    [
+      "BEGIN; SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SET LOCAL timezone = 'Asia/Tokyo'; SHOW timezone",
+      'Asia/Tokyo',
+    ],
+    [`SELECT ('{"a": 1}'::jsonb || '{"b": 2}') ->> 'b'`, '2'],
+    ["SELECT regexp_replace('abc', 'b+', '-') WHERE 'abc' ~ 'c$'", 'a-c'],
     ['SHOW idle_session_timeout', '0'],
     ["SET idle_session_timeout = '1h'; SELECT 1", '1'],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
