@@ -1,6 +1,6 @@
 /**
- * uuids to dense numbers, by their four words. A Map hashes each new string and then looks at the one that it holds, which took most
- * of a join's time; this table is also asked for a uuid where it lies in a page, so that no string is made at all.
+ * uuids to dense numbers, by their four words. A Map hashes each new string and then looks at the one that it holds.
+ * This table does neither, and is also asked for a uuid where it lies in a page, so that no string is made at all.
  */
 import { writeUuid } from '../types/misc/identifiers.ts'
 import type { Value } from '../types/value.ts'

@@ -286,7 +286,7 @@ export type PlanNode =
   | { readonly kind: 'materialize'; readonly input: Plan }
   /** The rows of `input`, in its order, made by other threads or nodes where there are some: whole by one, or in pieces by up to `workers`. */
   | { readonly kind: 'gather'; readonly input: Plan; readonly workers: number; readonly split: Split | undefined }
-  /** In a split's `merge`: the rows of all pieces, one piece after the other. */
+  /** In a split's `merge`: the rows of all pieces, one piece after the other. In an exact vector search: its measured rows. */
   | { readonly kind: 'gathered' }
   /** `key`: position of the row key in the input row. Output: the input row without the keys, or with them (`keep`). */
   | {

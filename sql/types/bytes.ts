@@ -194,7 +194,7 @@ export function longUtf8(s: string): Buffer {
 const TRANSCODED_BYTES_MIN = 1500
 const TRANSCODED_BYTES_MAX = 256 << 10
 
-/** Valid UTF-8 that is not all ASCII. By way of UTF-16 a long text is decoded two to seven times as fast as by V8. */
+/** Valid UTF-8 that is not all ASCII. By way of UTF-16 a long text is decoded sooner than by V8: the less ASCII, the more so. */
 export function readUtf8(from: Buffer, start: number, end: number): string {
   if (end - start < TRANSCODED_BYTES_MIN || end - start > TRANSCODED_BYTES_MAX || transcode === undefined)
     return from.utf8Slice(start, end)

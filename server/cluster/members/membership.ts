@@ -357,7 +357,7 @@ export class Membership {
       await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
     if (this.#roster.group.members.voters.has(target)) this.#roster.group.transfer(target)
     else {
-      // The only vote is not given to a node that has just gone silent.
+      // The only vote is not given to a node that lacks the last entry: where one was just agreed, that tells a silent node.
       const { index } = this.#roster.group.last
       await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
       this.#propose([
