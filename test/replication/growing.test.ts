@@ -142,16 +142,21 @@ test('of two nodes both have each commit, right after a switchover too', { timeo
   }
 })
 
-test('of two nodes the primary does not hand over to a silent one', { timeout: LIMIT_MS }, async () => {
-  const start = nodeStarter()
-  const a = await start('a', '--mode', 'primary')
-  const b = await start('b', '--mode', 'replica', ...following(a))
-  await untilAnswer(a, 'select policy from alopex_replication', [['semi-sync']])
-  process.kill(b.pid, 'SIGSTOP')
-  try {
-    await expect(ask(a, "select alopex_switchover('b')")).rejects.toMatchObject({ code: '55000' })
-    expect(await ask(a, 'create table t ()')).toEqual([])
-  } finally {
-    process.kill(b.pid, 'SIGCONT')
-  }
-})
+test.each(['semi-sync', 'async'])(
+  'of two nodes no silent one takes over: %s',
+  { timeout: LIMIT_MS },
+  async (policy) => {
+    const start = nodeStarter()
+    const a = await start('a', '--mode', 'primary', '--replication', policy)
+    const b = await start('b', '--mode', 'replica', ...following(a))
+    await untilAnswer(a, 'select policy from alopex_replication', [[policy]])
+    await untilAnswer(a, "select lag_bytes = 0 from alopex_nodes where state = 'streaming'", [[true]])
+    process.kill(b.pid, 'SIGSTOP')
+    try {
+      await expect(ask(a, "select alopex_switchover('b')")).rejects.toMatchObject({ code: '55000' })
+      expect(await ask(a, 'create table t ()')).toEqual([])
+    } finally {
+      process.kill(b.pid, 'SIGCONT')
+    }
+  },
+)

@@ -357,8 +357,13 @@ export class Membership {
       await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
     if (this.#roster.group.members.voters.has(target)) this.#roster.group.transfer(target)
     else {
-      // The only vote is not given to a node that lacks the last entry: where one was just agreed, that tells a silent node.
-      const { index } = this.#roster.group.last
+      // The only vote goes to no silent node: it has to take an entry that is younger than the request.
+      const index = this.#roster.group.last.index + 1
+      await this.#change(
+        ofAgreement,
+        () => agreementBytes(this.#roster.agreement),
+        () => this.#roster.group.applied >= index,
+      )
       await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
       this.#propose([
         { kind: 'voter', node: target },
