@@ -1,6 +1,8 @@
 /** Cell division, and the two consistencies. A node that is killed is one that the others cannot reach; nodes that run in turns are partitioned. */
+import { watch } from 'node:fs'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../replication/transport/version.ts'
+import { UNFINISHED } from '../../server/cluster/store/pieces.ts'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { connect, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
@@ -311,4 +313,21 @@ test('a peer that has missed its welcome is let in again', { timeout: LIMIT_MS }
   await a.kill()
   await Promise.all([a.start(), b.start()])
   await expect.poll(() => inserted(b)).toEqual([])
+})
+
+test('a peer stops in order while it joins a silent primary, and goes on later', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await sql(a, 'create table t (id int primary key)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  await expect.poll(async () => (await choose(a, 'ap')).status).toBe(200)
+  await sql(b, 'insert into t values (1)')
+  const watcher = watch(b.folder)
+  const copies = new Promise((resolve) => watcher.on('change', (_, name) => name === UNFINISHED && resolve(name)))
+  await sql(a, 'alter cluster set consistency = cp')
+  await copies.finally(() => watcher.close())
+  process.kill(a.pid, 'SIGSTOP')
+  expect(await b.stop().finally(() => process.kill(a.pid, 'SIGCONT'))).toBe(0)
+  await b.start()
+  await expect.poll(() => sql(b, 'table t').catch(String)).toEqual(await sql(a, 'select 1 as id'))
 })

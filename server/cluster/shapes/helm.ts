@@ -76,7 +76,8 @@ export class Helm {
   #identity: Identity | undefined
   #intake: Intake | undefined
   #isBusy = false
-  #isClosed = false
+  readonly #closing = new AbortController()
+  #isShapeless = false
   #divisions = 0
   /** Closing one shape and opening the next. */
   #changing: Promise<unknown> = Promise.resolve()
@@ -88,7 +89,11 @@ export class Helm {
   }
 
   get isClosed(): boolean {
-    return this.#isClosed
+    return this.#closing.signal.aborted
+  }
+  /** One shape is closed, and the next not open. */
+  get isShapeless(): boolean {
+    return this.#isShapeless
   }
   get isDividing(): boolean {
     return this.#divisions > 0
@@ -177,19 +182,26 @@ export class Helm {
     steering.writes = 'none'
     const changed = this.#changing.then(async () => {
       await sleep(FAREWELL_MS)
-      if (this.#isClosed) return
+      if (this.isClosed) return
       await this.#peers?.close()
       this.#peers = undefined
       switchboard.current = undefined
       // A program that is a guest here would take the folder as soon as the store is closed.
       await whileClaimed(this.#options.folder, async () => {
         await steering.shape.close(GRACE_MS)
+        this.#isShapeless = true
         steering.shape = await open()
+        this.#isShapeless = false
       })
       if (steering.shape.tls !== undefined) steering.onTls()
       await then?.()
     })
     this.#changing = changed.catch((error: unknown) => {
+      if (this.isClosed && this.#isShapeless)
+        return log.warn(
+          { err: error },
+          'this node stops while it changes its part in the cluster: a start goes on with that',
+        )
       log.fatal({ err: error }, 'this node could not change its part in the cluster: start it again')
       process.exit(1)
     })
@@ -304,6 +316,7 @@ export class Helm {
   async #join({ primary, token, transfer }: Invitation, check: () => void): Promise<Division> {
     const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
     const { folder, network, switchboard } = options
+    const { signal } = this.#closing
     const known = this.#identity
     // Nobody has chosen its name, and machines that were made from one image have the same.
     const name = known?.name ?? (this.#steering.options.isNamed ? options.name : randomBytes(4).toString('hex'))
@@ -318,19 +331,19 @@ export class Helm {
       silentSince ??= performance.now()
       if (performance.now() - silentSince > PIECE_MS)
         giveUp(sqlError('57P03', 'this server has joined, and goes on waiting to hear from the primary'))
-      return !this.#isClosed
+      return !this.isClosed
     }
     const open = async (): Promise<Shape> => {
       try {
         check()
         // Once it is a member, there is no way back.
         if (newcomer.port !== undefined) await freePort(newcomer.port, network?.listen)
-        blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined)).blocks!
+        blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined, signal)).blocks!
       } catch (error) {
         refusal = isUnfinished(folder) ? undefined : (error as Error)
         if (refusal !== undefined) return this.#openAlone()
         const secret = Buffer.from(readIdentity(folder)!.secret, 'hex')
-        await copyAnew(options.primary, folder, secret, network !== undefined)
+        await copyAnew(options.primary, folder, secret, network !== undefined, undefined, signal)
       }
       const node = new Node(options, { ...readIdentity(folder)!, ...addedAs(known) }, options.openEngine())
       await node.start(true, true, undefined, waitsOn)
@@ -344,7 +357,7 @@ export class Helm {
       switchboard.entrance = known && new Entrance(Buffer.from(known.secret, 'hex'))
     })
     await Promise.race([changed, givenUp])
-    if (this.#isClosed) throw sqlError('57P03', 'the database system is shutting down')
+    if (this.isClosed) throw sqlError('57P03', 'the database system is shutting down')
     if (refusal !== undefined) throw refusal instanceof SqlError ? refusal : sqlError('55000', refusal.message)
     return { replica_agent_id: newcomer.name, blocks_pushed: blocks }
   }
@@ -595,7 +608,7 @@ export class Helm {
   }
 
   async close(): Promise<void> {
-    this.#isClosed = true
+    this.#closing.abort()
     await this.#changing
     await this.#peers?.close()
   }

@@ -63,7 +63,9 @@ export class Steering implements ForSessions {
   }
 
   async close(graceMs: number): Promise<void> {
-    await (await this.#helm)?.close()
+    const helm = await this.#helm
+    await helm?.close()
+    if (helm?.isShapeless === true) return
     await this.shape.node?.stepDown()
     await this.shape.close(graceMs)
   }

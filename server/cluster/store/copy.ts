@@ -9,6 +9,7 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promise
 import type { AddressInfo, Socket } from 'node:net'
 import { createServer, connect as openSocket } from 'node:net'
 import { join } from 'node:path'
+import { addAbortSignal } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import type { Snapshot } from '../../../replication/raft/message.ts'
@@ -96,6 +97,8 @@ interface Way {
   readonly isForClient?: boolean
   /** For each answer. */
   readonly timeoutMs?: number
+  /** Breaks the connection off. */
+  readonly signal?: AbortSignal | undefined
 }
 
 export interface Call extends Omit<Caller, 'pid'> {
@@ -214,6 +217,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
   const { login, isEncrypted, keys, options, timeoutMs = PIECE_MS } = way
   const bindsChannel = isEncrypted && keys === undefined
   const { Client } = await driver()
+  way.signal?.throwIfAborted()
   const client = new Client({
     host,
     port,
@@ -232,6 +236,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
     enableChannelBinding: bindsChannel,
   })
   client.on('error', () => {}) // the query that runs throws it too
+  if (way.signal !== undefined) addAbortSignal(way.signal, connectionOf(client).stream)
   let isBound = false
   connectionOf(client).on('authenticationSASL', ({ mechanisms }) => {
     isBound = mechanisms.includes('SCRAM-SHA-256-PLUS')
@@ -306,6 +311,7 @@ export async function joinCluster(
   folder: string,
   proof: string | TlsFiles | undefined,
   isPushed = false,
+  signal?: AbortSignal,
 ): Promise<Joined> {
   const { host } = newcomer
   const keys = typeof proof === 'object' && host !== undefined ? proof : undefined
@@ -316,7 +322,7 @@ export async function joinCluster(
     throw new ConfigError(
       'a node of another machine needs a token, which alopex-cli replication add prints, or a certificate with --tls-ca',
     )
-  const way = { login, isEncrypted: host !== undefined, ...(keys && { keys }) }
+  const way = { login, isEncrypted: host !== undefined, signal, ...(keys && { keys }) }
   const seed = await clientsAddress(named)
   // Only the node that has made a token knows it.
   const primary = typeof proof === 'string' ? seed : await primaryBehind(seed, way)
@@ -372,8 +378,9 @@ export async function copyAnew(
   isEncrypted: boolean,
   /** The store has what nobody else has: it is set aside in this folder. */
   asideIn?: string,
+  signal?: AbortSignal,
 ): Promise<void> {
-  const client = await connect(primary, { login: memberLogin(secret), isEncrypted })
+  const client = await connect(primary, { login: memberLogin(secret), isEncrypted, signal })
   try {
     const identity = readIdentity(folder)
     if (identity !== undefined) writeIdentity(folder, { ...identity, copiesFrom: primary })
