@@ -8,7 +8,7 @@ import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../serv
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { IS_USERS_ROUTINE, NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
-import { IS_SUPPORT, SUPPORT_OWNERS } from '../../server/transfer/supports.ts'
+import { IS_SUPPORT, POLICY_SUPPORTS, SUPPORT_OWNERS } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
 
@@ -40,6 +40,7 @@ const roleName = (oid: string): string =>
 const GRANTEE = `${roleName('grantee')} || CASE WHEN is_grantable THEN ' WITH GRANT OPTION' ELSE '' END`
 
 const RIGHTS = [
+  ...POLICY_SUPPORTS,
   ...SUPPORT_OWNERS,
   `SELECT format('ALTER %s %s OWNER TO %I', kind, name, pg_get_userbyid(owner)) FROM ${OBJECTS}
      WHERE "isFree" AND (kind, name, pg_get_userbyid(owner)) <> ('SCHEMA', 'public', 'pg_database_owner') ORDER BY turn, oid`,

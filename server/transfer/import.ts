@@ -94,7 +94,7 @@ const isView = (statement: string): boolean => statement.startsWith('CREATE VIEW
 
 /** Gives what is left for after the rows. A function that needs a view waits for it; for a column of a view's type, views come early. */
 async function makeTables(client: pg.ClientBase, { before, after }: Schema): Promise<readonly string[]> {
-  const lacking = await withoutKnownSupports(client, await withoutKnownSchemas(client, before))
+  const lacking = await withoutKnownSupports(client, await withoutKnownSchemas(client, before), after)
   const waiting = await runAll(client, lacking, () => true)
   if (waiting.every(isRoutine)) return [...after, ...waiting]
   const left = await runAll(client, [...waiting, ...after.filter(isView)], (each) => isRoutine(each) || isView(each))

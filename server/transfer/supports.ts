@@ -7,24 +7,28 @@ import type pg from 'pg'
 const isUsers = (catalog: string, oid: string): string =>
   `${oid} >= 16384 AND NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
 
-/** By a table, a view, a type or a function; not by a range's own constructors. */
-const isUsed = (catalog: string, oid: string, oids = oid): string => `(${isUsers(catalog, oid)} AND EXISTS (
+/** The catalogs of what an export has. A migration has policies too. */
+const EXPORTED = 'pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_trigger'
+const MIGRATED = `${EXPORTED},pg_policy`
+
+/** By something in those catalogs; not by a range's own constructors. */
+const isUsed = (by: string, catalog: string, oid: string, oids = oid): string => `(${isUsers(catalog, oid)} AND EXISTS (
   SELECT FROM pg_depend u WHERE u.refclassid = '${catalog}'::regclass AND u.refobjid IN (${oids}) AND u.deptype = 'n'
-    AND u.classid = ANY ('{pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_trigger}'::regclass[])
+    AND u.classid = ANY ('{${by}}'::regclass[])
     AND NOT EXISTS (SELECT FROM pg_depend i WHERE i.classid = u.classid AND i.objid = u.objid
       AND (i.deptype = 'e' OR (i.deptype = 'i' AND i.classid = 'pg_proc'::regclass)))))`
 
 /** Conditions on an oid. */
 export const IS_SUPPORT = {
-  collation: (oid: string) => isUsed('pg_collation', oid),
-  configuration: (oid: string) => isUsed('pg_ts_config', oid),
-  dictionary: (oid: string) => `(${isUsed('pg_ts_dict', oid)} OR (${isUsers('pg_ts_dict', oid)}
-    AND EXISTS (SELECT FROM pg_ts_config_map w WHERE w.mapdict = ${oid} AND ${isUsed('pg_ts_config', 'w.mapcfg')})))`,
-  aggregate: (oid: string) =>
-    `${oid} IN (SELECT w.aggfnoid::oid FROM pg_aggregate w WHERE w.aggkind = 'n' AND ${isUsed('pg_proc', 'w.aggfnoid::oid')})`,
-  range: (oid: string) => `${oid} IN (SELECT w.rngtypid FROM pg_range w JOIN pg_type v
+  collation: (oid: string, by = MIGRATED) => isUsed(by, 'pg_collation', oid),
+  configuration: (oid: string, by = MIGRATED) => isUsed(by, 'pg_ts_config', oid),
+  dictionary: (oid: string, by = MIGRATED) => `(${isUsed(by, 'pg_ts_dict', oid)} OR (${isUsers('pg_ts_dict', oid)}
+    AND EXISTS (SELECT FROM pg_ts_config_map w WHERE w.mapdict = ${oid} AND ${isUsed(by, 'pg_ts_config', 'w.mapcfg')})))`,
+  aggregate: (oid: string, by = MIGRATED) =>
+    `${oid} IN (SELECT w.aggfnoid::oid FROM pg_aggregate w WHERE w.aggkind = 'n' AND ${isUsed(by, 'pg_proc', 'w.aggfnoid::oid')})`,
+  range: (oid: string, by = MIGRATED) => `${oid} IN (SELECT w.rngtypid FROM pg_range w JOIN pg_type v
     ON v.oid = w.rngtypid OR v.oid::text = to_jsonb(w) ->> 'rngmultitypid'
-    WHERE w.rngcanonical::oid = 0 AND ${isUsed('pg_type', 'w.rngtypid', 'v.oid, v.typarray')})`,
+    WHERE w.rngcanonical::oid = 0 AND ${isUsed(by, 'pg_type', 'w.rngtypid', 'v.oid, v.typarray')})`,
 }
 
 /** `prefix`: of the catalog's columns. */
@@ -75,7 +79,7 @@ const KINDS = [
   },
   {
     from: 'pg_ts_config o LEFT JOIN (SELECT DISTINCT mapcfg, maptokentype FROM pg_ts_config_map) m ON mapcfg = o.oid',
-    isCarried: (oid: string) => `mapcfg IS NOT NULL AND ${IS_SUPPORT.configuration(oid)}`,
+    isCarried: (oid: string, by: string) => `mapcfg IS NOT NULL AND ${IS_SUPPORT.configuration(oid, by)}`,
     head: `'ALTER ' || ${CONFIGURATION} || ' ADD MAPPING'`,
     rest: `format('FOR %I WITH %s', (SELECT alias FROM ts_token_type(cfgparser) WHERE tokid = m.maptokentype),
       (SELECT string_agg(${named('pg_ts_dict', 'dict', 'd.mapdict')}, ', ' ORDER BY mapseqno)
@@ -112,7 +116,13 @@ const KINDS = [
 /** Queries as those of schema.ts, for a whole database alone. */
 export const SUPPORTS = KINDS.map(
   ({ from, isCarried, head, rest }) =>
-    `SELECT ${head} || ' ' || ${rest} FROM ${from} WHERE $1::oid[] IS NULL AND ${isCarried('o.oid')} ORDER BY o.oid, 1`,
+    `SELECT ${head} || ' ' || ${rest} FROM ${from} WHERE $1::oid[] IS NULL AND ${isCarried('o.oid', EXPORTED)} ORDER BY o.oid, 1`,
+)
+
+/** Those that only policies use. */
+export const POLICY_SUPPORTS = KINDS.map(
+  ({ from, isCarried, head, rest }) => `SELECT ${head} || ' ' || ${rest} FROM ${from}
+    WHERE ${isCarried('o.oid', MIGRATED)} AND NOT (${isCarried('o.oid', EXPORTED)}) ORDER BY o.oid, 1`,
 )
 
 /** Of those that are neither types nor routines. */
@@ -131,6 +141,7 @@ const MAY_BE_SUPPORT = /^CREATE (COLLATION|TEXT SEARCH|OR REPLACE AGGREGATE|TYPE
 export async function withoutKnownSupports(
   client: pg.ClientBase,
   statements: readonly string[],
+  later: readonly string[] = [],
 ): Promise<readonly string[]> {
   if (!statements.some((statement) => MAY_BE_SUPPORT.test(statement))) return statements
   const text = KINDS.map(({ from, head }) => `SELECT ${head} || ' ' FROM ${from} WHERE o.oid >= 16384`).join(' UNION ')
@@ -140,6 +151,6 @@ export async function withoutKnownSupports(
   return lacking.filter((statement) => {
     const name = OF_DICTIONARY.exec(statement)?.[1]
     const isIn = (other: string): boolean => [',', "'", '\n'].some((end) => `${other}\n`.includes(`${name}${end}`))
-    return name === undefined || lacking.some(isIn) || !statements.some(isIn)
+    return name === undefined || lacking.some(isIn) || later.some(isIn) || !statements.some(isIn)
   })
 }
