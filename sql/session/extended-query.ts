@@ -199,7 +199,8 @@ export class ExtendedQuery implements NamedQueries {
       named.runs++
       this.closePortal(portal)
       const made = newPortal(portal, statement, parameters, resultFormats, prepared)
-      if (prepared !== undefined && prepared.query.rowLocks.length > 0) made.sequence = nextSequence(this.#session)
+      if (prepared !== undefined && (portal !== '' || prepared.query.rowLocks.length > 0))
+        made.sequence = nextSequence(this.#session)
       this.#session.portals.set(portal, made)
     })
   }

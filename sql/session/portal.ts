@@ -39,7 +39,7 @@ export interface Portal {
   tag?: string
   /** SQL cursors, and the protocol's portals that FETCH has read from, or that lock rows in portions. */
   cursor: CursorState | undefined
-  /** That of the cursor that it may become, from its Bind. */
+  /** Its Bind's place among the cursors, for ROLLBACK TO SAVEPOINT. */
   sequence?: number
   /** EXPLAIN ANALYZE: the plan's counters. */
   readonly instruments?: Instruments

@@ -47,6 +47,16 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
     ['outlives a later savepoint', [ALL, 1, 'savepoint s', 1, 'rollback to s', FREE, 0]],
     ['outlives a savepoint behind its Bind', [ALL, 'savepoint s', 1, 'rollback to s', 1, FREE]],
     ['ends with its savepoint', ['savepoint s', ALL, 1, 'rollback to s', 1]],
+    ['ends with it unread', ['savepoint s', ALL, 'rollback to s', 1]],
+    [
+      'ends with it without locks',
+      ['savepoint s', 'update t set v = 9', open('table t order by id'), 1, 'rollback to s', 1],
+    ],
+    ['frees its name with it', ['savepoint s', open('delete from t returning id'), 1, 'rollback to s', ALL, 0]],
+    [
+      'outlives a release',
+      ['savepoint s', open('table t order by id'), 1, 'release s; savepoint r', 1, 'rollback to r', 0],
+    ],
     ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
     ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],
     ['keeps its table', [ALL, 1, 'truncate t']],

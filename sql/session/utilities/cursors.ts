@@ -80,7 +80,7 @@ function cursorOf(session: Backend, name: string): Portal {
 
 // ── DECLARE ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Closes the cursors of a savepoint that is rolled back to. */
+/** Closes the cursors and portals of a savepoint that is rolled back to. */
 class Cursors implements Marked {
   last = 0
   readonly #session: Backend
@@ -94,7 +94,7 @@ class Cursors implements Marked {
   undoTo(mark: number): void {
     for (const portal of this.#session.portals.values()) {
       const { cursor } = portal
-      if (cursor !== undefined && !cursor.held && cursor.sequence > mark) closeCursor(this.#session, portal)
+      if (cursor?.held !== true && (portal.sequence ?? cursor?.sequence ?? 0) > mark) closeCursor(this.#session, portal)
     }
   }
 }
