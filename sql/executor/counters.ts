@@ -154,7 +154,9 @@ export class RowChanges {
     return this.#changes.length
   }
   undoTo(mark: number): void {
-    if (this.#changes.length > mark) this.#changes = this.#changes.slice(0, mark)
+    if (this.#changes.length <= mark) return
+    if (mark === 0) this.#changes = []
+    else this.#changes.length = mark
   }
   committed(): void {
     for (const change of this.#changes) change.keep(this.#round())
