@@ -607,13 +607,8 @@ class Reader {
       return this.#forward(1, this.#silent)
     }
     this.#needScroll()
-    if (target < 1) {
-      cursor.position = 0
-      return 0
-    }
-    cursor.position = target
-    if (this.#silent) return 1
-    return this.#emit(stored(cursor, target, target), false)
+    cursor.position = Math.max(0, target)
+    return this.#again()
   }
 }
 
