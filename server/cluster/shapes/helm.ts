@@ -316,8 +316,9 @@ export class Helm {
   async #join({ primary, token, transfer }: Invitation, check: () => void): Promise<Division> {
     const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
     const { folder, network, switchboard } = options
-    const { signal } = this.#closing
     const known = this.#identity
+    // A peer that misses its welcome is let in again. A newcomer would leave a member behind that nobody is.
+    const signal = known && this.#closing.signal
     // Nobody has chosen its name, and machines that were made from one image have the same.
     const name = known?.name ?? (this.#steering.options.isNamed ? options.name : randomBytes(4).toString('hex'))
     const newcomer = { ...newcomerOf(options, name), port: known?.port ?? options.clusterPort }
