@@ -199,7 +199,8 @@ export class ExtendedQuery implements NamedQueries {
       named.runs++
       this.closePortal(portal)
       const made = newPortal(portal, statement, parameters, resultFormats, prepared)
-      if (prepared !== undefined && (portal !== '' || prepared.query.rowLocks.length > 0))
+      const readsRows = statement.isQuery || statement.tag === 'ExecuteStmt' || statement.tag === 'FetchStmt'
+      if (portal === '' ? prepared !== undefined && prepared.query.rowLocks.length > 0 : readsRows)
         made.sequence = nextSequence(this.#session)
       this.#session.portals.set(portal, made)
     })

@@ -57,6 +57,11 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
       'outlives a release',
       ['savepoint s', open('table t order by id'), 1, 'release s; savepoint r', 1, 'rollback to r', 0],
     ],
+    ['of EXECUTE ends with it', ['prepare q as table t', 'savepoint s', open('execute q'), 1, 'rollback to s', 1]],
+    [
+      'of FETCH ends with it',
+      ['savepoint s; declare c cursor for table t', open('fetch all c'), 1, 'rollback to s', 1],
+    ],
     ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
     ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],
     ['keeps its table', [ALL, 1, 'truncate t']],
