@@ -110,6 +110,8 @@ export interface Statement {
   readonly routine?: NonNullable<BindContext['routine']>
   /** A DECLARE that stands for PL/pgSQL's OPEN, whose query may write. */
   readonly isOpened?: boolean
+  /** That query as the function has planned it. */
+  readonly keptPlan?: PreparedQuery | undefined
   /** OPEN or FETCH in a function that is not volatile: it writes nothing, and takes no snapshot of its own. */
   readonly readsAsCaller?: boolean
   /** A trigger's transition tables. */

@@ -14,9 +14,18 @@ import { assignRow, type Columns, columnsOf, put } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import type { Evaluate } from './expressions.ts'
 import type { Frame, Task } from './machine.ts'
-import { commandOf, onlyStatement, type Ready, renew, type Steps, type UtilityText, utilityRows } from './queries.ts'
+import {
+  commandOf,
+  onlyStatement,
+  type Ready,
+  renew,
+  type Steps,
+  treeOf,
+  type UtilityText,
+  utilityRows,
+} from './queries.ts'
 import { compileUsing, textToRun } from './rows.ts'
-import { parameterTypes, type Scope, type Variable } from './scope.ts'
+import type { Scope, Variable } from './scope.ts'
 import { compileTaking, loopTargets, mayCommit, OpenRows, openRows } from './taking.ts'
 import { contextIn } from './texts.ts'
 import type { CursorArguments, FetchDirection, Fragment, Statement } from './tree.ts'
@@ -106,33 +115,40 @@ function compileOpen(c: Compiler, statement: StatementOf<'open'>): void {
       const sql = textToRun(evaluate(frame))
       const { values, types } = using(frame)
       const inner = makeStatement(onlyStatement(sql), sql, sql, types)
-      return open(frame, variable, inner, values, scroll, next)
+      return open(frame, variable, { inner }, values, scroll, next)
     })
     return
   }
   if (query === undefined && bound === undefined) throw c.error('syntax error at or near ";"', cursor.at)
   if (query !== undefined && bound !== undefined) throw c.error('syntax error at or near "FOR"', query.at)
   const fill = query === undefined ? compileArguments(c, variable, statement.arguments, cursor.at) : () => {}
-  const scope = bound?.scope ?? c.scope
-  const fragment = query ?? bound!.declaration.query
+  const source = sourceOf(c, bound?.scope ?? c.scope, query ?? bound!.declaration.query)
   c.emit((next) => (frame) => {
     fill(frame)
-    const inner = withVariables(c, frame, scope, fragment)
-    return open(frame, variable, inner, frame.values.slice(), bound?.declaration.scroll ?? scroll, next)
+    return open(frame, variable, source(frame), frame.values.slice(), bound?.declaration.scroll ?? scroll, next)
   })
 }
 
-function withVariables(c: Compiler, frame: Frame, scope: Scope, { text }: Fragment): Prepared {
-  renew(frame)
-  const { variables } = contextIn(frame, c, scope, text)
-  const types = parameterTypes(c.variables, frame.values.length)
-  return { ...makeStatement(onlyStatement(text), text, text, types), variables }
+/** What a cursor is opened for. A query of the body keeps its plan as any other: `ready` gives that. */
+interface Source {
+  readonly inner: Prepared
+  readonly ready?: (frame: Frame) => Ready
+}
+
+function sourceOf(c: Compiler, scope: Scope, fragment: Fragment): (frame: Frame) => Source {
+  const { text } = fragment
+  const ready = c.query(fragment, scope)
+  return (frame) => {
+    renew(frame)
+    const { b, variables } = contextIn(frame, c, scope, text)
+    return { inner: { ...makeStatement(treeOf(fragment), text, text, b.parameters), variables }, ready }
+  }
 }
 
 function* open(
   frame: Frame,
   variable: Variable,
-  inner: Prepared,
+  { inner, ready }: Source,
   parameters: readonly Value[],
   scroll: boolean | undefined,
   next: number,
@@ -144,7 +160,9 @@ function* open(
   const name = given ?? freeName(portals)
   const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0]!)
   if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
-  yield* utilityRows(frame, declaring(ofFrame(frame, inner), name, scroll), parameters)
+  const planned = ready?.(frame)
+  const keptPlan = planned !== undefined && 'prepared' in planned ? planned.prepared : undefined
+  yield* utilityRows(frame, declaring({ ...ofFrame(frame, inner), keptPlan }, name, scroll), parameters)
   frame.values[variable.slot] = name
   return next
 }
@@ -258,10 +276,11 @@ export function compileCursorLoop(
   const { query, scroll } = cursor.declaration
   const mayBeNamed = CURSOR_USES.test(c.source)
   const ready = c.query(query, cursor.scope)
+  const source = sourceOf(c, cursor.scope, query)
   c.emit((next) => (frame) => {
     fill(frame)
     if (!mayBeNamed) return openLoop(c, frame, number, variable, ready(frame), next)
-    return openPortal(frame, number, variable, withVariables(c, frame, cursor.scope, query), scroll, next)
+    return openPortal(frame, number, variable, source(frame), scroll, next)
   })
   compileTaking(c, loop, number, targets, compileAll)
 }
@@ -273,11 +292,11 @@ function* openPortal(
   frame: Frame,
   number: number,
   variable: Variable,
-  inner: Prepared,
+  source: Source,
   scroll: boolean | undefined,
   next: number,
 ): Task {
-  yield* open(frame, variable, inner, frame.values.slice(), scroll, next)
+  yield* open(frame, variable, source, frame.values.slice(), scroll, next)
   const name = portalName(frame, variable)
   ;(frame.loops[number] as OpenRows | undefined)?.close()
   const portal = frame.session.portals.get(name)!

@@ -79,6 +79,11 @@ export function renew(frame: Asking): void {
 }
 
 const trees = new WeakMap<Fragment, Node>()
+export function treeOf(fragment: Fragment): Node {
+  let node = trees.get(fragment)
+  if (node === undefined) trees.set(fragment, (node = onlyStatement(fragment.text)))
+  return node
+}
 
 /** A statement of the body, ready to run: planned at its first run, and kept. */
 export function statement(around: Surroundings, scope: Scope, fragment: Fragment): (frame: Frame) => Ready {
@@ -97,8 +102,7 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
     )
       return ready
     try {
-      const node = trees.get(fragment) ?? onlyStatement(fragment.text)
-      trees.set(fragment, node)
+      const node = treeOf(fragment)
       if (!isQueryNode(node)) {
         const types = parameterTypes(around.variables, frame.values.length)
         const { variables } = contextIn(frame, around, scope, fragment.text)

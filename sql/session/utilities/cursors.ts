@@ -234,17 +234,28 @@ function keyed(
   prepared: PreparedQuery,
   moved: (keys: readonly KeyColumn[]) => void,
 ): { readonly prepared: PreparedQuery; readonly keys: readonly KeyColumn[] } {
-  const found = withRowKeys(prepared.query, session.catalog)
+  if (!keyedPlans.has(prepared.query)) keyedPlans.set(prepared.query, planWithKeys(session, prepared))
+  const found = keyedPlans.get(prepared.query)
   if (found === undefined) return { prepared, keys: [] }
-  const allowed = forPlanner(session, bindContext(session, '', [], true), found.query, prepared.callsRoutine)
-  const planned = { ...planOnly(session, allowed), locks: prepared.planned.locks }
-  const operator = compilePlan(planned.plan, compileEnv(session.catalog, 'often'))
+  const { planned, operator } = found
   const again = () => {
     const next = keyed(session, prepared.again!(), moved)
     moved(next.keys)
     return next.prepared
   }
-  return { prepared: { ...prepared, planned, operator, point: undefined, again }, keys: found.keys }
+  const own = { ...prepared, planned, operator, point: undefined, again }
+  return { prepared: fittedTo(session, own, []), keys: found.keys }
+}
+
+/** For a query that a function opens again and again. */
+const keyedPlans = new WeakMap<PreparedQuery['query'], ReturnType<typeof planWithKeys>>()
+
+function planWithKeys(session: Backend, prepared: PreparedQuery) {
+  const found = withRowKeys(prepared.query, session.catalog)
+  if (found === undefined) return undefined
+  const allowed = forPlanner(session, bindContext(session, '', [], true), found.query, prepared.callsRoutine)
+  const planned = { ...planOnly(session, allowed), locks: prepared.planned.locks }
+  return { planned, operator: compilePlan(planned.plan, compileEnv(session.catalog, 'often')), keys: found.keys }
 }
 
 const LOCK_CLAUSES = {

@@ -42,8 +42,12 @@ export function innerQuery(
   parameters: readonly Value[] | undefined,
   isOnlyExplained = false,
 ): InnerQuery {
-  const b = { ...contextOf(session, statement, parameters), isOnlyExplained }
-  const general = withInterludes(() => planQuery(session, b, bind(b, node), false))
+  const anew = (): PreparedQuery => {
+    const b = { ...contextOf(session, statement, parameters), isOnlyExplained }
+    return withInterludes(() => planQuery(session, b, bind(b, node), false))
+  }
+  const { keptPlan } = statement
+  const general = parameters !== undefined && keptPlan?.catalogVersion === session.catalog.version ? keptPlan : anew()
   if (parameters !== undefined) refuseFailed(general)
   const values = settled(session, statement, general, parameters ?? [])
   const again = () => innerQuery(session, statement, node, undefined).prepared
