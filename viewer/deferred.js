@@ -23,6 +23,7 @@ const DEFERRED = [
   'sql/executor/aggregate/window.ts',
   'sql/executor/expression/null-matches.ts',
   'sql/executor/join/merge-join.ts',
+  'sql/executor/join/parted-join.ts',
   'sql/executor/scan/hashed-with.ts',
   'sql/executor/scan/sought.ts',
   'sql/executor/scan/passing-index.ts',

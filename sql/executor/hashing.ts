@@ -238,20 +238,22 @@ export function keyColumnOf(e: Expression): KeyColumn {
   return collation === undefined || collation === CONFLICT ? e : { type: e.type, collation }
 }
 
-const columnTable = (catalog: Catalog, { type, collation }: KeyColumn, isJoined: boolean): ColumnTable => {
-  if (collation === CONFLICT)
+const columnTable = (catalog: Catalog, column: KeyColumn, isJoined: boolean): ColumnTable => {
+  if (column.collation === CONFLICT)
     throw sqlError('42P22', 'could not determine which collation to use for string hashing', {
       hint: 'Use the COLLATE clause to set the collation explicitly.',
     })
-  if (!hasByteEquality(catalog, collation)) {
-    const canonical = canonicalKey(catalog, type, collation)
-    if (canonical !== undefined) return new MapColumn(canonical)
-  }
-  if (WHOLE.has(type)) return new WholeColumn(isJoined)
-  if (type === OID.uuid) return new UuidTable()
-  if (IDENTICAL.has(type)) return new MapColumn(undefined)
-  if (mayHoldLooseFields(catalog, type)) return new MapColumn(rowKey(catalog, type))
-  return new MapColumn(hashKeyOf(catalog.type(type)))
+  const hashKey = equalityKey(catalog, column)
+  if (hashKey !== undefined) return new MapColumn(hashKey)
+  if (WHOLE.has(column.type)) return new WholeColumn(isJoined)
+  return column.type === OID.uuid ? new UuidTable() : new MapColumn(undefined)
+}
+
+/** One primitive for all values that are equal; the keys of two such functions need not agree. Undefined: a value is its own key. */
+export function equalityKey(catalog: Catalog, { type, collation }: KeyColumn): HashKey | undefined {
+  const canonical = hasByteEquality(catalog, collation) ? undefined : canonicalKey(catalog, type, collation)
+  if (canonical !== undefined || IDENTICAL.has(type)) return canonical
+  return mayHoldLooseFields(catalog, type) ? rowKey(catalog, type) : hashKeyOf(catalog.type(type))
 }
 
 /** One key for all texts, or arrays of them, that a nondeterministic collation calls equal. Undefined for other types. */

@@ -6,6 +6,7 @@ import { inputsOf } from '../plan/inputs.ts'
 import type { BitmapSource, Plan, PlanSortKey } from '../plan/plan.ts'
 import type { FrameBound } from '../plan/query.ts'
 import { boundsIn, forEachChild, some } from '../plan/walk.ts'
+import type { CompileEnv } from './env.ts'
 
 const keys = (list: readonly (PlanSortKey | SortKey)[]) => list.map((key) => key.expression)
 const frame = (bound: FrameBound) => ('offset' in bound ? [bound.offset] : [])
@@ -14,6 +15,14 @@ function asked(source: BitmapSource): readonly (Expression | undefined)[] {
   if (source.kind === 'range') return boundsIn(source.bounds)
   return source.kind === 'index' ? source.questions.map(({ value }) => value) : source.sources.flatMap(asked)
 }
+
+/** A subquery may read any. */
+export const readsColumn = (e: Expression, index: number): boolean =>
+  some(e, (node) => node.kind === 'subplan' || (node.kind === 'column' && node.index === index))
+
+/** Whether whoever takes the plan's rows may look at this column. */
+export const isReadAbove = (plan: Plan, index: number, { projected }: Pick<CompileEnv, 'projected'>): boolean =>
+  projected?.plan !== plan || projected.by.some((target) => readsColumn(target, index))
 
 /** The expressions of this node itself. */
 export function expressionsOf(plan: Plan): readonly Expression[] {

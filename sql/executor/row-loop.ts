@@ -37,7 +37,7 @@ import {
 import { Bites } from './pace.ts'
 import { expressionsOf } from './plan-walk.ts'
 import { soughtInWith } from './scan/hashed-with.ts'
-import { compileScanLoop } from './scan/scan.ts'
+import { compileScanLoop, isLoopedScan } from './scan/scan.ts'
 import { filtered, inBatches } from './simple.ts'
 
 type Join = Extract<Plan, { kind: 'hash-join' | 'merge-join' | 'nested-loop' }>
@@ -63,7 +63,7 @@ export function compileRowLoop<S>(plan: Plan, env: CompileEnv, body: RowBody, pa
   const joins = stages.filter((stage) => stage.kind !== 'filter')
   const keepers = new Map(joins.map((join): [Plan, KeepInner] => [join, keeperOf(join, env)]))
   const fusedBody = (w: CodeWriter) => writeStages(w, env, stages, body, !('filter' in bottom && bottom.filter))
-  const scan = isScan(bottom, env)
+  const scan = isLoopedScan(bottom, env)
     ? compileScanLoop<Fused<S>>(bottom, probingEnv(stages[0], env), fusedBody)
     : undefined
   let operator = scan === undefined ? env.compilePlan(bottom, env) : undefined
@@ -121,7 +121,7 @@ export const JOINED_ROWS_MAX = 16
 export function isFusedJoin(plan: Plan, env: CompileEnv): boolean {
   if (env.mode === 'once' || plan.kind !== 'hash-join') return false
   const { bottom, stages } = chainOf(plan, env)
-  return stages.length > 0 && isScan(bottom, env)
+  return stages.length > 0 && isLoopedScan(bottom, env)
 }
 
 /** The rows of such a join. Undefined: the plan is of another shape. */
@@ -183,10 +183,6 @@ function isStage(plan: Plan, isTop: boolean): plan is Join | Filter {
   const isStreamed = join === 'inner' || join === 'left' || join === 'semi' || join === 'anti'
   return outer.estimate.rows >= FUSED_ROWS_MIN && (isStreamed || (join !== 'full' && isTop))
 }
-
-const isScan = (plan: Plan, env: CompileEnv): boolean =>
-  (plan.kind === 'seq-scan' ? plan.currentOf === undefined : plan.kind === 'index-scan' && !plan.unique) &&
-  expressionsOf(plan).every((e) => fitsLoop(e, env))
 
 const keeperOf = (join: Join, env: CompileEnv): KeepInner =>
   join.kind === 'nested-loop' ? keepAll(join, env) : keepHashed(join, env)

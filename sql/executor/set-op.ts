@@ -6,8 +6,8 @@ import type { Plan } from '../plan/plan.ts'
 import type { Row } from '../types/value.ts'
 import type { CompileEnv } from './env.ts'
 import { keyTable } from './hashing.ts'
-import { partOf } from './join/hash-join.ts'
 import { batchBytes } from './memory/memory.ts'
+import { partOf } from './memory/part-of.ts'
 import { SpillFile } from './memory/spill.ts'
 import {
   BATCH_ROWS,

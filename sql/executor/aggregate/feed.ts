@@ -44,7 +44,8 @@ export function compileFeeder(
     isBuiltIn &&
     strategy !== 'sorted' &&
     !expressionsOf(plan).some((e) => goesRowByRow(e, { ...env, isDrained: false }))
-  const below = { ...env, isDrained: true, ...(isQuiet ? { gathered: plan.input } : {}) }
+  const projected = plan.input.kind === 'hash-join' ? { projected: { plan: plan.input, by: expressionsOf(plan) } } : {}
+  const below = { ...env, isDrained: true, ...projected, ...(isQuiet ? { gathered: plan.input } : {}) }
   const sets = (plan.sets ?? [undefined]).map((_, set) => set)
   const bodyFor =
     (wanted: readonly number[]): RowBody =>

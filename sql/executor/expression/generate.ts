@@ -243,9 +243,14 @@ export class CodeWriter {
 
   /** As `value`, for whoever only asks whether it is NULL: a stored column is not decoded. */
   presence(e: Expression): string {
-    const place = e.kind === 'column' ? this.#placeOf(e.index) : undefined
+    const place = this.stored(e)
     if (place === undefined) return this.value(e)
     return place.isNull === undefined ? 'true' : this.#let(`${place.isNull} ? null : true`)
+  }
+
+  /** Where a column that has not been decoded lies in the page's view `v`. */
+  stored(e: Expression): Stored | undefined {
+    return e.kind === 'column' ? this.#placeOf(e.index) : undefined
   }
 
   /** Source that finds the only key, a uuid, in a KeyTable without decoding it. Undefined: they are other keys. */

@@ -39,7 +39,7 @@ const SEVERAL = Symbol('several values')
 /** A key's share of the table. */
 const KEY_BYTES = 32
 
-/** A key is a bare value or a row of them, and holds no NULL. */
+/** A key is a bare value or a row of them; an inner one holds no NULL. */
 export class DifferingValues {
   readonly #columns: Columns
   readonly #table: KeyTable
@@ -70,7 +70,7 @@ export class DifferingValues {
   /** Undefined: the outer row's key may be among those that had no room. */
   hasPartner(key: Value | Row, row: Row): boolean | undefined {
     const value = row[this.#columns.outer]!
-    if (value === null) return false
+    if (value === null || key === null || (isRow(key) && key.includes(null))) return false
     const id = this.#find(key)
     if (id >= 0) return this.#values[id] !== value
     return this.#roomBytes > 0 ? false : undefined

@@ -14,6 +14,7 @@ import { sqlError } from '../../types/error.ts'
 import { fileErrorWords } from '../../types/file-error.ts'
 import { checkHeap } from '../../types/heap.ts'
 import { StoredJsonb } from '../../types/json/stored-value.ts'
+import { readUuid, writeUuid } from '../../types/misc/identifiers.ts'
 import {
   ArrayValue,
   BitString,
@@ -64,6 +65,7 @@ const TAG = {
   query: 23,
   figure: 24,
   storedJsonb: 25,
+  uuid: 26,
 } as const // prettier-ignore
 const SPECIALS = [undefined, 'NaN', 'Infinity', '-Infinity'] as const
 
@@ -72,13 +74,14 @@ type Node = Value | JsonNode | readonly Node[]
 
 /** Up to this length a loop copies ASCII faster than a call. */
 const LOOP_CHARACTERS_MAX = 32
+const LOOP_BYTES_MAX = 256
 
 const viewOf = ({ buffer, byteOffset, length }: Buffer): DataView => new DataView(buffer, byteOffset, length)
 
 export class Encoder {
   buffer: Buffer = Buffer.allocUnsafe(1 << 12)
   length = 0
-  #view = viewOf(this.buffer)
+  view = viewOf(this.buffer)
   readonly #staysInProcess: boolean
   /** Otherwise a node of an earlier release may read it. */
   constructor(staysInProcess = false) {
@@ -89,7 +92,7 @@ export class Encoder {
     const larger = Buffer.allocUnsafe(Math.max(this.buffer.length * 2, this.length + bytes))
     this.buffer.copy(larger, 0, 0, this.length)
     this.buffer = larger
-    this.#view = viewOf(larger)
+    this.view = viewOf(larger)
   }
   tag(n: number): void {
     this.reserve(16)
@@ -97,12 +100,12 @@ export class Encoder {
   }
   uint32(n: number): void {
     this.reserve(4)
-    this.#view.setUint32(this.length, n, true)
+    this.view.setUint32(this.length, n, true)
     this.length += 4
   }
   float64(n: number): void {
     this.reserve(8)
-    this.#view.setFloat64(this.length, n, true)
+    this.view.setFloat64(this.length, n, true)
     this.length += 8
   }
   text(s: string): void {
@@ -114,7 +117,7 @@ export class Encoder {
       for (; written < s.length && s.charCodeAt(written) < 0x80; written++)
         buffer[start + written] = s.charCodeAt(written)
     if (written < s.length) written = buffer.write(s, start, 'utf8')
-    this.#view.setUint32(this.length, written, true)
+    this.view.setUint32(this.length, written, true)
     this.length += 4 + written
   }
   bytes(b: Uint8Array): void {
@@ -122,6 +125,37 @@ export class Encoder {
     this.reserve(b.byteLength)
     this.buffer.set(b, this.length)
     this.length += b.byteLength
+  }
+  /** Bytes as they are. */
+  copy(from: DataView, start: number, end: number): void {
+    this.reserve(end - start)
+    const { view } = this
+    const distance = this.length - start
+    this.length = end + distance
+    if (end - start > LOOP_BYTES_MAX) {
+      this.buffer.set(new Uint8Array(from.buffer, from.byteOffset + start, end - start), start + distance)
+      return
+    }
+    let at = start
+    for (; at + 4 <= end; at += 4) view.setInt32(at + distance, from.getInt32(at, true), true)
+    for (; at < end; at++) view.setInt8(at + distance, from.getInt8(at))
+  }
+  /** As `value` writes the text that these bytes are. */
+  storedText(from: DataView, start: number, end: number): void {
+    this.tag(TAG.string)
+    this.uint32(end - start)
+    this.copy(from, start, end)
+  }
+  /** These two only for this process. */
+  storedUuid(from: DataView, start: number, end: number): void {
+    this.tag(TAG.uuid)
+    this.copy(from, start, end)
+  }
+  uuid(text: string): void {
+    this.tag(TAG.uuid)
+    this.reserve(16)
+    writeUuid(text, this.buffer, this.length)
+    this.length += 16
   }
   list(values: readonly Node[]): void {
     this.uint32(values.length)
@@ -132,7 +166,7 @@ export class Encoder {
     const start = this.length
     this.uint32(0)
     this.list(values)
-    this.#view.setUint32(start, this.length - start - 4, true)
+    this.view.setUint32(start, this.length - start - 4, true)
   }
   value(v: Node): void {
     if (v === null) this.tag(TAG.null)
@@ -150,11 +184,11 @@ export class Encoder {
     if ((n | 0) === n && !Object.is(n, -0)) {
       // A tag leaves room for what follows it.
       this.tag(TAG.int32)
-      this.#view.setInt32(this.length, n, true)
+      this.view.setInt32(this.length, n, true)
       this.length += 4
     } else {
       this.tag(TAG.float64)
-      this.#view.setFloat64(this.length, n, true)
+      this.view.setFloat64(this.length, n, true)
       this.length += 8
     }
   }
@@ -249,19 +283,19 @@ const WRITTEN_OUT_MAX = 32
 
 export class Decoder {
   readonly #from: Buffer
-  readonly #view: DataView
+  readonly view: DataView
   at = 0
   constructor(from: Buffer) {
     this.#from = from
-    this.#view = viewOf(from)
+    this.view = viewOf(from)
   }
   uint32(): number {
     this.at += 4
-    return this.#view.getUint32(this.at - 4, true)
+    return this.view.getUint32(this.at - 4, true)
   }
   float64(): number {
     this.at += 8
-    return this.#view.getFloat64(this.at - 8, true)
+    return this.view.getFloat64(this.at - 8, true)
   }
   text(): string {
     const length = this.uint32()
@@ -291,13 +325,16 @@ export class Decoder {
         return true
       case TAG.int32:
         this.at += 4
-        return this.#view.getInt32(this.at - 4, true)
+        return this.view.getInt32(this.at - 4, true)
       case TAG.float64:
         return this.float64()
       case TAG.bigint:
         return BigInt(this.text())
       case TAG.string:
         return this.text()
+      case TAG.uuid:
+        this.at += 16
+        return readUuid(this.#from, this.at - 16)
       case TAG.bytes:
         return this.bytes()
       case TAG.floats:
@@ -409,7 +446,7 @@ export class SpillFile {
   /** The bytes of its longest row. */
   widest = 0
   readonly #open: Set<SpillFile>
-  readonly #encoder = new Encoder(true)
+  readonly encoder = new Encoder(true)
   readonly #counters: Counters
   readonly #bytesMax: number
   readonly #spilled: Execution['spilled']
@@ -417,6 +454,7 @@ export class SpillFile {
   readonly #byOwner: Map<object, Together>
   #fd: number | undefined
   #written = 0
+  #recordStart = 0
   /** `owner`: the plan, or whatever else has several files for one purpose. */
   constructor(x: Execution, owner: object) {
     this.#open = keptIn(x, OPEN, () => new Set<SpillFile>())
@@ -443,17 +481,27 @@ export class SpillFile {
     }
   }
   write(row: Row): void {
-    const before = this.#encoder.length
-    this.#encoder.row(row)
-    this.widest = Math.max(this.widest, this.#encoder.length - before)
+    this.begin().list(row)
+    this.end()
+  }
+  /** For records that are more than a row: all that is encoded between `begin` and `end` is one. */
+  begin(): Encoder {
+    this.#recordStart = this.encoder.length
+    this.encoder.uint32(0)
+    return this.encoder
+  }
+  end(): void {
+    const { view, length } = this.encoder
+    view.setUint32(this.#recordStart, length - this.#recordStart - 4, true)
+    this.widest = Math.max(this.widest, length - this.#recordStart)
     this.rows++
-    if (this.#encoder.length >= CHUNK_BYTES) this.#flush()
+    if (length >= CHUNK_BYTES) this.#flush()
   }
   writeAll(rows: readonly Row[]): void {
     for (let i = 0; i < rows.length; i++) this.write(rows[i]!)
   }
   #flush(): void {
-    const e = this.#encoder
+    const e = this.encoder
     this.#fd ??= this.#create()
     let together = e.length
     for (const file of this.#open) together += file.#written
@@ -473,12 +521,12 @@ export class SpillFile {
   }
   /** No more rows will come: all are in the file, and no memory is kept for others. */
   seal(): void {
-    if (this.#encoder.length > 0) this.#flush()
-    this.#encoder.buffer = Buffer.alloc(0)
+    if (this.encoder.length > 0) this.#flush()
+    this.encoder.buffer = Buffer.alloc(0)
   }
   /** Up to `count` bytes from `position` on: from the file, or from what has not been written to it yet. */
   readInto(buffer: Buffer, at: number, count: number, position: number): number {
-    const e = this.#encoder
+    const e = this.encoder
     if (position >= this.#written)
       return e.buffer.copy(buffer, at, position - this.#written, Math.min(e.length, position - this.#written + count))
     // Its number may be another file's by now.
@@ -492,14 +540,15 @@ export class SpillFile {
     }
   }
   get bytes(): number {
-    return this.#written + this.#encoder.length
+    return this.#written + this.encoder.length
   }
   /** A reader of its own; it sees what is written after it was made, too. `from`: what `bytes` was before some row. */
   reader(batchRows: number = BATCH_ROWS, from = 0): BatchReader {
-    return new FileReader(this, batchRows, from)
+    return new FileReader(this, batchRows, from, undefined)
   }
-  *read(): Generator<RowBatch, void, undefined> {
-    const reader = this.reader()
+  /** With `readRecord`, a batch may be empty. */
+  *read(readRecord?: ReadRecord): Generator<RowBatch, void, undefined> {
+    const reader = new FileReader(this, BATCH_ROWS, 0, readRecord)
     for (let batch = reader.next(); batch !== undefined; batch = reader.next()) yield batch
   }
   close(): void {
@@ -512,6 +561,9 @@ export class SpillFile {
     this.#spilled?.(together.path, together.bytesMost)
   }
 }
+
+/** The row of the record that lies from the decoder's place to `end`; undefined: it is left out. */
+type ReadRecord = (from: Decoder, end: number) => MutableRow | undefined
 
 /** Gives batch after batch; undefined when there is no more for now. */
 export interface BatchReader {
@@ -527,7 +579,9 @@ class FileReader implements BatchReader {
   #at = 0
   #filled = 0
   #position: number
-  constructor(file: SpillFile, batchRows: number, position: number) {
+  readonly #readRecord: ReadRecord | undefined
+  constructor(file: SpillFile, batchRows: number, position: number, readRecord: ReadRecord | undefined) {
+    this.#readRecord = readRecord
     this.#position = position
     this.#file = file
     this.#batchRows = batchRows
@@ -541,8 +595,9 @@ class FileReader implements BatchReader {
         this.#decoder.at = this.#at
         const size = this.#decoder.uint32() + 4
         if (this.#filled - this.#at < size) break
-        batch.push(this.#decoder.list())
         this.#at += size
+        const row = this.#readRecord === undefined ? this.#decoder.list() : this.#readRecord(this.#decoder, this.#at)
+        if (row !== undefined) batch.push(row)
         bytes += size
         if (bytes >= READ_BYTES) checkHeap()
         if (bytes >= READ_BYTES || batch.length >= this.#batchRows) return batch

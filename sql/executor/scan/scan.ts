@@ -47,7 +47,7 @@ import { CTID, isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, RangeBound, SubplanExpression } from '../../plan/plan.ts'
-import { mapChildren, some } from '../../plan/walk.ts'
+import { mapChildren } from '../../plan/walk.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
 import { sqlError } from '../../types/error.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
@@ -72,7 +72,7 @@ import {
   type Steps,
 } from '../operator.ts'
 import { nextRows, repeatable, stopOf } from '../pace.ts'
-import { mayStop } from '../plan-walk.ts'
+import { expressionsOf, isReadAbove, mayStop } from '../plan-walk.ts'
 import { filtered } from '../simple.ts'
 import { compileBitmap } from './bitmap.ts'
 import { boundValue, isOfValue } from './bound-value.ts'
@@ -291,6 +291,11 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
   const site: LoopSite<S> = { source, body, made: undefined }
   return { run: (x, state) => looped(site, x, state, false), pages: (x, state) => looped(site, x, state, true) }
 }
+
+/** Whether a plan is a scan for which such a loop does all that its operator would. */
+export const isLoopedScan = (plan: Plan, env: CompileEnv): boolean =>
+  (plan.kind === 'seq-scan' ? plan.currentOf === undefined : plan.kind === 'index-scan' && !plan.unique) &&
+  expressionsOf(plan).every((e) => fitsLoop(e, env))
 
 interface LoopSite<S> {
   readonly source: ScanSource
@@ -565,18 +570,11 @@ class ScanSource {
       targets ??
       this.plan.columns.map(
         ({ type, typmod }, index): Expression =>
-          this.#isReadAbove(index)
+          isReadAbove(this.plan, index, this.#env)
             ? { kind: 'column', index, type, typmod }
             : { kind: 'const', value: null, type, typmod },
       )
     return w.row(columns.map((target) => w.value(target)))
-  }
-
-  #isReadAbove(index: number): boolean {
-    const { projected } = this.#env
-    if (projected?.plan !== this.plan) return true
-    const reads = (e: Expression): boolean => e.kind === 'subplan' || (e.kind === 'column' && e.index === index)
-    return projected.by.some((target) => some(target, reads))
   }
 
   #generated(): (x: Execution) => PageReader {

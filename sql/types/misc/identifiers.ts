@@ -45,7 +45,7 @@ const HEX_DIGITS = Buffer.from('0123456789abcdef')
 const uuidText = Buffer.alloc(36, '-')
 
 /** In one piece: a string that is joined of five takes three times as long to make and use. */
-function readUuid(from: Buffer, at: number): string {
+export function readUuid(from: Buffer, at: number): string {
   for (let i = 0; i < 16; i++) {
     const byte = from[at + i]!
     const digit = UUID_DIGITS[i]!
