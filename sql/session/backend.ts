@@ -513,8 +513,11 @@ export abstract class Backend implements ContextHost {
   ensureTransaction(tag = ''): void {
     if (this.transaction.block !== 'idle' || tag === 'TransactionStmt') return
     // Bind and Describe come before the statement begins.
-    this.transactionStart = this.#running ? this.queryStart : clockMicros()
-    this.transaction.start('implicit', this.transactionStart)
+    this.beginImplicit(this.#running ? this.queryStart : clockMicros())
+  }
+  beginImplicit(at: number): void {
+    this.transactionStart = at
+    this.transaction.start('implicit', at)
   }
   beginBlock(): void {
     if (this.transaction.block === 'idle') {

@@ -5,6 +5,7 @@
 
 import { modifies } from '../../executor/effects.ts'
 import type { Pause } from '../../executor/operator.ts'
+import { clockMicros } from '../../session/call-context.ts'
 import { holdRows } from '../../session/utilities/cursors.ts'
 import { sqlError } from '../../types/error.ts'
 import { silentSink } from '../silent-sink.ts'
@@ -50,7 +51,7 @@ function* end(frame: Frame, kind: 'commit' | 'rollback', chain: boolean, next: n
     const committing = transaction.commit()
     if (committing !== undefined) yield* waitFor(session, committing)
   }
-  session.ensureTransaction()
+  session.beginImplicit(clockMicros())
   // A caller's block with EXCEPTION can now take back only what the new transaction does, but all of that.
   for (const caller of [...session.callers, ...(session.aroundUtility?.callers ?? [])])
     if (caller instanceof Frame) for (const block of caller.active) block.mark = transaction.statementMark()
