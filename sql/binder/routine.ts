@@ -185,6 +185,9 @@ export function bindProcedureCall(
   const name = path.at(-1)!
   const schema = path.length > 1 ? path.at(-2) : undefined
   const scope = createScope(undefined, 'other')
+  // JDBC declares an OUT parameter as void.
+  if (!b.parametersFixed)
+    for (const [i, type] of b.parameters.entries()) if (type === OID.void) b.parameters[i] = OID.unknown
   const given = (node.args ?? []).map((arg) => ('NamedArgExpr' in arg ? arg.NamedArgExpr : undefined))
   const names = given.map((each) => each?.name)
   const nodes: readonly Node[] = (node.args ?? []).map((arg, i) => given[i]?.arg ?? arg)
@@ -221,14 +224,18 @@ export function bindProcedureCall(
     })
   }
   const resolved = functionArguments(b, match.candidate, args, (text, type) => bindText(b, text, type))
-  return {
-    row: withActualTypes(
-      b,
-      row,
-      resolved.args.map((arg) => arg.type),
-    ),
-    args: resolved.args,
-  }
+  const actual = withActualTypes(
+    b,
+    row,
+    resolved.args.map((arg) => arg.type),
+  )
+  // A parameter in such a place is never read, but the client has to be told its type.
+  all.forEach((arg, i) => {
+    const place = names[i] === undefined ? i : row.argNames!.indexOf(names[i])
+    if (isOut[i] && arg.kind === 'param' && arg.type === OID.unknown)
+      b.parameters[arg.index - 1] = actual.allArgTypes![place]!
+  })
+  return { row: actual, args: resolved.args }
 }
 
 /** A polymorphic procedure as this call has it. */

@@ -2,7 +2,9 @@
  * The extended protocol: Parse keeps a statement under a name, Bind makes a portal of it and its parameters, Describe tells
  * its rows, Execute runs it (whole, or a number of rows at a time), Sync ends the implicit transaction.
  */
+import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
+import { bindProcedureCall } from '../binder/binder.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
@@ -12,12 +14,15 @@ import { clockMicros } from './call-context.ts'
 import { digestOf } from './nodes/signature.ts'
 import { newPortal, type Portal } from './portal.ts'
 import type { Named, NamedQueries } from './runs.ts'
+import { selectInto } from './select-into.ts'
 import { type Field, type Format, type MaybePromise, type Sink, wrongCount } from './session.ts'
 import {
+  bindContext,
   changedResult,
   isQueryNode,
   makeStatement,
   type PreparedQuery,
+  parameterTypesIn,
   prepareQuery,
   readOnce,
   refuseFailed,
@@ -87,22 +92,20 @@ export class ExtendedQuery implements NamedQueries {
     })
   }
 
-  /** EXPLAIN, DECLARE and CREATE TABLE AS take the parameters of their query, and fail where it does. */
+  /** CALL, and EXPLAIN, DECLARE and CREATE TABLE AS by their query, find their parameters' types as a query does, and fail where it does. */
   #withInnerTypes(statement: Statement): Statement {
-    const { node } = statement
-    const inner =
-      'ExplainStmt' in node
-        ? node.ExplainStmt.query
-        : 'DeclareCursorStmt' in node
-          ? node.DeclareCursorStmt.query
-          : 'CreateTableAsStmt' in node
-            ? node.CreateTableAsStmt.query
-            : undefined
-    if (inner === undefined || !isQueryNode(inner)) return statement
+    const { text, source, givenTypes } = statement
+    const inner = innermost(statement.node)
+    if (!('CallStmt' in inner) && !isQueryNode(inner)) return statement
     this.#session.checkFailed(statement)
     this.#session.ensureTransaction()
-    const query = makeStatement(inner, statement.text, statement.source, statement.givenTypes)
-    return { ...statement, givenTypes: prepareQuery(this.#session, query, true).parameterTypes }
+    if (!('CallStmt' in inner)) {
+      const query = makeStatement(inner, text, source, givenTypes)
+      return { ...statement, givenTypes: prepareQuery(this.#session, query, true).parameterTypes }
+    }
+    const b = bindContext(this.#session, source, givenTypes, false)
+    bindProcedureCall(b, inner.CallStmt.funccall!)
+    return { ...statement, givenTypes: parameterTypesIn(b) }
   }
 
   /** What has no name runs at once: it needs no copy of how it was read. */
@@ -381,4 +384,10 @@ export class ExtendedQuery implements NamedQueries {
       return undefined
     })
   }
+}
+
+function innermost(node: Node): Node {
+  if ('ExplainStmt' in node) return innermost(selectInto(node.ExplainStmt.query!))
+  if ('DeclareCursorStmt' in node) return node.DeclareCursorStmt.query!
+  return 'CreateTableAsStmt' in node ? node.CreateTableAsStmt.query! : node
 }

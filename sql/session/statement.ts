@@ -350,11 +350,7 @@ export function planQuery(
         : fieldsOf(host.catalog, query, columns),
     operator: compilePlan(planned.plan, env),
     point: calls === undefined ? pointRead(planned, env) : undefined,
-    parameterTypes: b.parameters.map((type, i) => {
-      if (type === 0 || type === OID.unknown)
-        throw sqlError('42P18', `could not determine data type of parameter $${i + 1}`)
-      return type
-    }),
+    parameterTypes: parameterTypesIn(b),
     relationsUsed: b.relationsUsed,
     accesses: b.accesses,
     viewAccesses: b.viewAccesses,
@@ -372,6 +368,14 @@ export function planQuery(
   if (fitting) fittings.set(prepared, { fitting, allowed })
   return prepared
 }
+
+/** Once all is bound. Throws 42P18. */
+export const parameterTypesIn = ({ parameters }: BindContext): Oid[] =>
+  parameters.map((type, i) => {
+    if (type === 0 || type === OID.unknown)
+      throw sqlError('42P18', `could not determine data type of parameter $${i + 1}`)
+    return type
+  })
 
 /** The query with its tables' policies, and with functions in SQL written out. `hasCalls`: of users' functions. */
 export function forPlanner(host: StatementHost, b: BindContext, query: Query, hasCalls: boolean): Query {

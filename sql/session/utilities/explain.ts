@@ -10,6 +10,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { newPortal, type Portal } from '../portal.ts'
+import { selectInto } from '../select-into.ts'
 import type { Field } from '../session.ts'
 import { allSettings } from '../settings/definitions.ts'
 import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } from '../statement.ts'
@@ -135,7 +136,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   })
   const before = buffers()
   const from = performance.now()
-  const explained = planned(session, node.query!, statement, call, options.analyze)
+  const explained = planned(session, selectInto(node.query!), statement, call, options.analyze)
   const planningMs = performance.now() - from
   const planningBuffers = options.buffers ? usedSince(before, buffers()) : undefined
   const answer = (lines: readonly string[]): string => {
