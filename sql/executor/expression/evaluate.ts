@@ -36,7 +36,7 @@ import {
   storeSubscript,
 } from './runtime.ts'
 import { sqlValue } from './sql-value.ts'
-import { bindSubplan, subplanSite } from './subplan.ts'
+import { bindSubplan, type SubplanSite, subplanSite } from './subplan.ts'
 
 /** What a walk has at hand besides the tree. */
 interface Walk {
@@ -242,9 +242,18 @@ function walkSubscript(e: Of<'subscript'>, w: Walk): Value {
   return byKey ? byKey.store(container, upper, value) : storeSubscript(container, e.slice, lower, upper, value)
 }
 
+/** A plan that is kept walks its expressions in each run; their subqueries are compiled once. */
+const sites = new WeakMap<Of<'subplan'>, { readonly env: Walk['env']; readonly site: SubplanSite }>()
+
+function siteOf(e: Of<'subplan'>, env: Walk['env']): SubplanSite {
+  let known = sites.get(e)
+  if (known?.env !== env) sites.set(e, (known = { env, site: subplanSite(e, env) }))
+  return known.site
+}
+
 function walkSubplan(e: Of<'subplan'>, w: Walk): Value {
   let run = w.x.kept.get(e) as ReturnType<typeof bindSubplan> | undefined
-  if (run === undefined) w.x.kept.set(e, (run = bindSubplan(subplanSite(e, w.env), w.x)))
+  if (run === undefined) w.x.kept.set(e, (run = bindSubplan(siteOf(e, w.env), w.x)))
   for (const param of e.params) w.x.outer[param.slot] = walk(param.expression, w)
   const left = e.link.kind === 'any' || e.link.kind === 'all' ? e.link.left.map((part) => walk(part, w)) : []
   return run(left)

@@ -12,7 +12,8 @@ import { assignValue, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import { beforeCalls, executionOf } from './expressions.ts'
 import type { Frame, Task } from './machine.ts'
-import { onlyStatement, renew } from './queries.ts'
+import { renew, treeOf } from './queries.ts'
+import { isAsBefore } from './scope.ts'
 import { contextIn, inQuery } from './texts.ts'
 import type { Fragment } from './tree.ts'
 
@@ -20,18 +21,16 @@ export function compileCall(c: Compiler, { line, query }: StatementOf<'sql'>): v
   c.place(line, 'at CALL')
   c.callsProcedures = true
   const { scope } = c
+  let bound: ReturnType<typeof boundCall> | undefined
   c.emit((next) => (frame) => {
     renew(frame)
-    const node = callOf(query)
-    const { b } = contextIn(frame, c, scope, query.text)
     try {
-      const { row, args } = bindProcedureCall(b, node.funccall!)
+      if (bound?.generation !== frame.generation || !isAsBefore(bound.watched, frame.values))
+        bound = boundCall(frame, c, scope, query)
+      const { row, args, env, hasCalls, targets } = bound
       const x = { ...executionOf(frame.session), parameters: frame.values }
-      const env = compileEnv(frame.session.catalog, 'once')
-      if (callsRoutine(args, frame.session.catalog) !== undefined) beforeCalls(frame)
+      if (hasCalls) beforeCalls(frame)
       const values = args.map((arg) => evaluate(arg, [], x, env))
-      const places = placesOf(row, node)
-      const targets = places.map((place) => targetOf(c, scope, place, row.name))
       return call(frame, row, values, targets, next)
     } catch (error) {
       throw inQuery(error, query)
@@ -39,8 +38,24 @@ export function compileCall(c: Compiler, { line, query }: StatementOf<'sql'>): v
   })
 }
 
-function callOf({ text }: Fragment): CallStmt {
-  const node = onlyStatement(text)
+function boundCall(frame: Frame, c: Compiler, scope: Compiler['scope'], query: Fragment) {
+  const { catalog } = frame.session
+  const node = callOf(query)
+  const { b, variables } = contextIn(frame, c, scope, query.text)
+  const { row, args } = bindProcedureCall(b, node.funccall!)
+  return {
+    row,
+    args,
+    env: compileEnv(catalog, 'once'),
+    hasCalls: callsRoutine(args, catalog) !== undefined,
+    targets: placesOf(row, node).map((place) => targetOf(c, scope, place, row.name)),
+    generation: frame.generation,
+    watched: variables.watched,
+  }
+}
+
+function callOf(query: Fragment): CallStmt {
+  const node = treeOf(query)
   if (!('CallStmt' in node)) throw sqlError('42601', 'syntax error at or near "CALL"')
   return node.CallStmt
 }

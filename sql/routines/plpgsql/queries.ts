@@ -39,6 +39,7 @@ import { inside } from '../context.ts'
 import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
+import { comesAgain, keepPlan, keptPlan } from './kept-plans.ts'
 import { type Frame, waitFor } from './machine.ts'
 import { isAsBefore, type Mention, parameterTypes, recordsAmong, type Scope, type Watched } from './scope.ts'
 import { contextIn, contextOf, inQuery, type Surroundings } from './texts.ts'
@@ -139,6 +140,15 @@ export function* dynamic<F extends Asking>(
 ): Generator<Ready<F>, void, undefined> {
   const text = frame.session.strings.ofRoutine(written)
   const fragment: Fragment = { text, at: 0, kind: 'statement' }
+  // Records and transition tables are other ones in each call.
+  const isShareable = !types.includes(OID.record) && !frame.transitions?.size
+  renew(frame)
+  const kept = isShareable ? inText(fragment, () => keptPlan(frame.session, text, types)) : undefined
+  if (kept !== undefined) {
+    frame.session.tellOfLongNames(text)
+    yield { prepared: kept, fragment, again: () => [...dynamic(frame, written, types, values)][0] as Planned<F> }
+    return
+  }
   const parsed = inText(fragment, () => parse(text))
   frame.session.tellOfLongNames(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
@@ -148,7 +158,10 @@ export function* dynamic<F extends Asking>(
     const made = { ...makeStatement(node, own, text, types), ...records }
     const make = (): Planned<F> => {
       const b = { ...bindContext(frame.session, text, types, true), transitions: frame.transitions, ...records }
-      return { prepared: planQuery(frame.session, b, bind(b, made.node), false), fragment, again: make }
+      const isKept = isShareable && parsed.length === 1 && comesAgain(text)
+      const prepared = planQuery(frame.session, b, bind(b, made.node), isKept)
+      if (isKept) keepPlan(frame.session, text, { ...made, prepared })
+      return { prepared, fragment, again: make }
     }
     yield inText(
       fragment,
