@@ -68,9 +68,10 @@ export function chooseConstraintName(
   label: string,
   others: readonly string[],
 ): string {
+  const taken = new Set(others)
   for (let pass = 0; ; pass++) {
     const name = objectName(first, second, pass === 0 ? label : `${label}${pass}`)
-    if (!others.includes(name) && !constraintNameTaken(catalog, namespace, name)) return name
+    if (!taken.has(name) && !constraintNameTaken(catalog, namespace, name)) return name
   }
 }
 
