@@ -3,13 +3,14 @@
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS } from '../../server/transfer/changes/tables.ts'
 import { IS_MADE_AS_HEIR, NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
-import { IS_SUPPORT } from '../../server/transfer/supports.ts'
+import { EXPORTED, IS_SUPPORT, MIGRATED } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { OBJECTS, ROUTINES, TYPES } from './definitions.ts'
 
-export const leftByMigration = (client: pg.ClientBase): Promise<readonly string[]> => found(client, NOT_CARRIED)
+export const leftByMigration = (client: pg.ClientBase): Promise<readonly string[]> =>
+  found(client, notCarried(MIGRATED))
 export const leftByExport = (client: pg.ClientBase): Promise<readonly string[]> =>
-  found(client, { ...NOT_CARRIED, ...NOT_EXPORTED })
+  found(client, { ...notCarried(EXPORTED), ...NOT_EXPORTED })
 
 async function found(client: pg.ClientBase, kinds: Readonly<Record<string, string>>): Promise<readonly string[]> {
   const present: string[] = []
@@ -24,21 +25,22 @@ const COLUMNS = `pg_attribute, ${RELATIONS} AND attrelid = c.oid AND attnum > 0 
 const grantedIn = (catalog: string, acl: string): string =>
   `${catalog} o, aclexplode(${acl}) WHERE (o.oid < 16384 OR NOT ${NOT_OF_EXTENSION(catalog, 'o.oid')}) AND grantee >= 16384 AND grantee <> grantor`
 
-const NOT_CARRIED = {
+/** `by`: the catalogs of what is carried, and takes along what it uses. */
+const notCarried = (by: string) => ({
   'large objects': 'pg_largeobject_metadata',
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
-  aggregates: `${ROUTINES} AND prokind IN ('a', 'w') AND NOT ${IS_SUPPORT.aggregate('p.oid')}`,
-  'range types': `${TYPES} AND typtype = 'r' AND NOT ${IS_SUPPORT.range('t.oid')}`,
+  aggregates: `${ROUTINES} AND prokind IN ('a', 'w') AND NOT ${IS_SUPPORT.aggregate('p.oid', by)}`,
+  'range types': `${TYPES} AND typtype = 'r' AND NOT ${IS_SUPPORT.range('t.oid', by)}`,
   'base and shell types': `${TYPES} AND typtype IN ('b', 'p') AND typcategory <> 'A'`,
   operators: made('pg_operator'),
   'operator classes': made('pg_opfamily'),
   casts: `${made('pg_cast')} AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_cast'::regclass AND objid = o.oid AND deptype = 'i')`,
-  collations: `${made('pg_collation')} AND NOT ${IS_SUPPORT.collation('o.oid')}`,
+  collations: `${made('pg_collation')} AND NOT ${IS_SUPPORT.collation('o.oid', by)}`,
   conversions: made('pg_conversion'),
-  'text search configurations': `${made('pg_ts_config')} AND NOT ${IS_SUPPORT.configuration('o.oid')}`,
-  'text search dictionaries': `${made('pg_ts_dict')} AND NOT ${IS_SUPPORT.dictionary('o.oid')}`,
+  'text search configurations': `${made('pg_ts_config')} AND NOT ${IS_SUPPORT.configuration('o.oid', by)}`,
+  'text search dictionaries': `${made('pg_ts_dict')} AND NOT ${IS_SUPPORT.dictionary('o.oid', by)}`,
   publications: `pg_publication WHERE NOT starts_with(pubname, '${OWN_SCHEMA}_')`,
   subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
@@ -54,7 +56,7 @@ const NOT_CARRIED = {
   'default privileges': 'pg_default_acl',
   'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
     AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,
-}
+})
 
 /** What is imported belongs to whoever imports it. */
 const NOT_EXPORTED = {

@@ -8,8 +8,8 @@ const isUsers = (catalog: string, oid: string): string =>
   `${oid} >= 16384 AND NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
 
 /** The catalogs of what an export has. A migration has policies too. */
-const EXPORTED = 'pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_trigger'
-const MIGRATED = `${EXPORTED},pg_policy`
+export const EXPORTED = 'pg_class,pg_attrdef,pg_constraint,pg_type,pg_proc,pg_rewrite,pg_trigger'
+export const MIGRATED = `${EXPORTED},pg_policy`
 
 /** By something in those catalogs; not by a range's own constructors. */
 const isUsed = (by: string, catalog: string, oid: string, oids = oid): string => `(${isUsers(catalog, oid)} AND EXISTS (

@@ -88,6 +88,10 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     expect(await dump(target, 'migrated')).toBe(await dump(source, 'alopex'))
   })
 
+  test('an export names what only policies use', async () => {
+    expect(await exportTo('unguarded')).toContain('not exported: collations, text search configurations, owners')
+  })
+
   test('the rest is named, and is in the way of nothing', async () => {
     await execute(source, 'alopex', NAMED!)
     const named = [
