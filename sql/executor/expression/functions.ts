@@ -79,6 +79,9 @@ const typeGiven = (arg: Expression | Typed): Oid =>
 
 const isExpression = (arg: Expression | Typed): arg is Expression => arg.kind !== undefined
 
+/** LIKE, as in PostgreSQL. It refuses `=` of a name, but stores have policies that compare a collated column with current_user. */
+const BY_BYTES_IN_DISPUTE = /^(textn?like|name(eq|ne)(text)?|text(eq|ne)name)$/
+
 /** Text's functions, and those that compare arrays and rows, under another order than that of bytes; undefined: their own body. */
 function underCollation(
   catalog: Catalog,
@@ -89,6 +92,7 @@ function underCollation(
   if (row.oid >= FIRST_USER_OID) return toldCollation(row, common())
   if (asksForCollation(row.source)) {
     const collation = args.some((arg) => arg.type === OID.name) ? (common() ?? C_COLLATION) : common()
+    if (collation === CONFLICT && BY_BYTES_IN_DISPUTE.test(row.source)) return undefined
     const collator = collatorOf(catalog, collation)
     return collator && collatedBody(row.source, collator)
   }

@@ -101,6 +101,7 @@ export class Compiler implements Surroundings {
 
   variable(name: string, type: Oid, options: Partial<Variable> = {}): Variable {
     const ofType = this.session.catalog.typeRow(type)?.collation
+    const collation = ofType && (this.collation ?? ofType)
     const made: Variable = {
       name,
       slot: this.variables.length,
@@ -109,7 +110,7 @@ export class Compiler implements Surroundings {
       constant: false,
       notNull: false,
       shape: this.shapeOf(type),
-      ...(ofType && type !== OID.name ? { collation: this.collation ?? ofType } : {}),
+      ...(collation && (type !== OID.name || collation !== ofType) ? { collation } : {}),
       ...options,
     }
     this.variables.push(made)

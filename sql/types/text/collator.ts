@@ -273,11 +273,10 @@ const alike =
       ? scalar((s: string, pattern: string) => like(lower(s), lower(pattern)) === wanted)
       : refusal('ILIKE')
 /** Names compare with names and with text. */
-function ofNames(): Record<string, Maker> {
-  const all: Record<string, Maker> = { btnamecmp: comparison, btnametextcmp: comparison, bttextnamecmp: comparison }
-  for (const [operator, make] of Object.entries(comparisons))
-    if (operator !== 'eq' && operator !== 'ne')
-      for (const name of [`name${operator}`, `name${operator}text`, `text${operator}name`]) all[name] = make
+function ofNames(...operators: readonly (keyof typeof comparisons)[]): Record<string, Maker> {
+  const all: Record<string, Maker> = {}
+  for (const each of operators)
+    for (const name of [`name${each}`, `name${each}text`, `text${each}name`]) all[name] = comparisons[each]
   return all
 }
 
@@ -296,7 +295,10 @@ const ORDERED: Readonly<Record<string, Maker>> = {
   bpcharcmp: comparison,
   bpchar_larger: larger,
   bpchar_smaller: smaller,
-  ...ofNames(),
+  ...ofNames('lt', 'le', 'gt', 'ge'),
+  btnamecmp: comparison,
+  btnametextcmp: comparison,
+  bttextnamecmp: comparison,
   texticlike: alike(true),
   texticnlike: alike(false),
   nameiclike: alike(true),
@@ -315,6 +317,7 @@ const LOOSE: Readonly<Record<string, Maker>> = {
   textne: comparisons.ne,
   bpchareq: comparisons.eq,
   bpcharne: comparisons.ne,
+  ...ofNames('eq', 'ne'),
   textlike: refused('LIKE'),
   textnlike: refused('LIKE'),
   bpcharlike: refused('LIKE'),
