@@ -18,9 +18,12 @@ export function checkCollations(b: BindContext, e: Expression): void {
   if (e.kind === 'const' || e.kind === 'var' || e.kind === 'param') return
   forEachChild(e, (child) => checkCollations(b, child))
   if (e.kind === 'subquery') return
-  for (const { expression } of e.kind === 'aggregate' ? e.orderBy : []) {
-    const dispute = disputeOf(b, [expression])
-    if (dispute !== undefined) throw dispute
+  if (e.kind === 'aggregate') {
+    const hypothetical = b.catalog.aggregate(e.function)?.kind === 'h' ? e.directArgs : []
+    for (const [i, { expression }] of e.orderBy.entries()) {
+      const dispute = disputeOf(b, [...hypothetical.slice(i, i + 1), expression])
+      if (dispute !== undefined) throw dispute
+    }
   }
   const found = foundCollation(partsOf(e))
   if (found?.rival === undefined || found.strength < 3) return

@@ -5,7 +5,7 @@
 
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collatedType, hasKeyOrder } from '../../catalog/types/collations.ts'
-import { collationPart, commonCollation } from '../../plan/collation.ts'
+import { collationOfColumn, collationPart, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { sameExpression } from '../../plan/walk.ts'
@@ -209,14 +209,16 @@ function orderedSetSite(call: AggregateOfPlan, env: CompileEnv): AggregateSite {
   const row = env.catalog.aggregate(call.function)!
   const hypothetical = row.kind === 'h'
   const width = call.orderBy.length
+  const { directArgs } = call
   const columns = call.orderBy.map((key, column) => ({
     column,
     type: key.expression.type,
     descending: key.descending,
     nullsFirst: key.nullsFirst,
-    ...collationPart(key.expression),
+    ...collationOfColumn({
+      collation: commonCollation([key.expression, ...(hypothetical ? directArgs.slice(column, column + 1) : [])]),
+    }),
   }))
-  const directArgs = call.directArgs
   return {
     inputs: [...call.orderBy.map((key) => key.expression), ...directArgs],
     strictInputs: hypothetical ? 0 : 1,
