@@ -247,13 +247,8 @@ function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
       throw sqlError('42P21', `child table "${child.name}" has different collation for column "${column.name}"`)
     if (column.notNull && !own.notNull)
       throw sqlError('42804', `column "${column.name}" in child table must be marked NOT NULL`)
-    if ((column.generated === undefined) !== (own.generated === undefined))
-      throw sqlError(
-        '42804',
-        column.generated === undefined
-          ? `column "${column.name}" in child table must not be a generated column`
-          : `column "${column.name}" in child table must be a generated column`,
-      )
+    if (column.generated !== undefined && own.generated === undefined)
+      throw sqlError('42804', `column "${column.name}" in child table must be a generated column`)
     merged.set(column.name, { ...own, inheritance: { ...withParent(own), ...(isPartition ? { local: false } : {}) } })
   }
   const columns = columnsIn(parent, child)

@@ -160,11 +160,10 @@ export function mergedDraft(ddl: Ddl, inherited: ColumnDraft, own: ColumnDraft, 
       throw sqlError('42611', `column "${name}" inherits from generated column but specifies default`)
     if (own.identity !== undefined)
       throw sqlError('42611', `column "${name}" inherits from generated column but specifies identity`)
-  } else if (own.generated !== undefined)
-    throw sqlError('42611', `child column "${name}" specifies generation expression`, {
-      hint: 'Omit the generation expression in the definition of the child table column to inherit the generation expression from the parent table.',
-    })
-  const hasDefault = own.bound !== undefined || own.default !== undefined || own.serial || own.identity !== undefined
+  }
+  const generates = own.generated !== undefined && inherited.row.generated === undefined
+  const hasDefault =
+    generates || own.bound !== undefined || own.default !== undefined || own.serial || own.identity !== undefined
   return {
     ...own,
     bound: hasDefault ? own.bound : inherited.bound,
@@ -172,6 +171,7 @@ export function mergedDraft(ddl: Ddl, inherited: ColumnDraft, own: ColumnDraft, 
       ...inherited.row,
       notNull: inherited.row.notNull || own.row.notNull,
       ...(own.row.identity === undefined ? {} : { identity: own.row.identity }),
+      ...(generates && { generated: 'stored' }),
       inheritance: { count: inherited.row.inheritance!.count, local: true },
     },
   }

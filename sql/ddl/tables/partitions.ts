@@ -28,9 +28,7 @@ export function partitionDraft(ddl: Ddl, name: string, inherited: readonly Colum
   const own = draftColumn(ddl, name, def, known.row.number, undefined, known.row)
   if (own.identity !== undefined) throw sqlError('0A000', 'identity columns are not supported on partitions')
   if (own.generated !== undefined && known.row.generated === undefined)
-    throw sqlError('42611', `child column "${def.colname}" specifies generation expression`, {
-      hint: 'Omit the generation expression in the definition of the child table column to inherit the generation expression from the parent table.',
-    })
+    throw sqlError('0A000', 'generated columns are not supported on partitions')
   return {
     ...own,
     bound: own.default === undefined ? known.bound : undefined,

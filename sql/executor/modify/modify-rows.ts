@@ -316,14 +316,19 @@ export class TableRun {
       writer.table.parents !== undefined
   }
 
+  generate(row: MutableRow): void {
+    const { generated } = this.writer
+    for (let i = 0; i < generated.length; i++) row[generated[i]!.position] = this.#generated[i]!(row)
+  }
+
   /**
    * Fills in generated columns and checks what the row alone must satisfy: 42501, 23502, 23514. `by`: what a statement does
    * with it; policies do not hold for foreign keys' actions, nor views' checks for what ON CONFLICT may leave out.
    * `routed`: its key has led it here.
    */
   prepare(row: MutableRow, by?: 'inserted' | 'proposed' | 'updated', routed = false): void {
-    const { generated, notNull, checks } = this.writer
-    for (let i = 0; i < generated.length; i++) row[generated[i]!.position] = this.#generated[i]!(row)
+    const { notNull, checks } = this.writer
+    this.generate(row)
     if (by !== undefined) this.askPolicies?.(by === 'proposed' ? 'inserted' : by, row)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!

@@ -144,6 +144,8 @@ function* updated(update: Update, x: Execution): Steps {
           isNewest ||= isShown
           const leaves = place !== undefined && !at.fits(next)
           if (leaves) {
+            // Its new partition may store what this one computes.
+            at.generate(next)
             const moved: MutableRow | typeof CHANGED | undefined = yield* run.move(at, key, old, next, isNewest)
             if (moved !== CHANGED) {
               next = moved
