@@ -423,6 +423,7 @@ function* stored({ rows, dropped }: CursorState, from: number, to: number, step 
 // ── FETCH ────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 const ALL = Number.MAX_SAFE_INTEGER
+const PARSED_ALL = 2 ** 31 - 1 // the parser's LONG_MAX
 
 async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Promise<string> {
   const portal = cursorOf(session, node.portalname!)
@@ -506,6 +507,7 @@ class Reader {
       case 'FETCH_FORWARD':
         return asked === 0 ? this.#again() : asked > 0 ? this.#forward(asked, this.#silent) : this.#backward(-asked)
       case 'FETCH_BACKWARD':
+        if (asked === 0 && !this.#silent) this.#needScroll()
         return asked === 0 ? this.#again() : asked > 0 ? this.#backward(asked) : this.#forward(-asked, this.#silent)
       case 'FETCH_ABSOLUTE':
         return this.#absolute(asked)
@@ -570,8 +572,9 @@ class Reader {
 
   async #backward(asked: number): Promise<number> {
     const cursor = this.#cursor
+    // MOVE BACKWARD ALL rewinds, which is nothing to do at the start.
+    if (cursor.position > 0 || !this.#silent || asked < PARSED_ALL) this.#needScroll()
     if (cursor.position === 0) return 0
-    this.#needScroll()
     const to = cursor.position - 1
     const from = Math.max(1, cursor.position - asked)
     cursor.position = Math.max(0, cursor.position - asked)
