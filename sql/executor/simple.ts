@@ -1,8 +1,8 @@
 /** Operators without state of their own: Result, Values, Filter, Project, Append. */
 
-import { invariant } from '../../storage/keys/invariant.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
+import { sqlError } from '../types/error.ts'
 import { Given, opening } from './cursor.ts'
 import { filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
@@ -87,7 +87,7 @@ export function compileTransitionScan({ name }: Of<'transition-scan'>): Operator
   return {
     *run(x) {
       const rows = x.context.transitions?.get(name)
-      invariant(rows !== undefined, `transition table ${name}`)
+      if (rows === undefined) throw sqlError('55000', `transition table "${name}" has ended with its trigger`)
       for (let at = 0; at < rows.count; ) {
         const batch: RowBatch = []
         while (at < rows.count && !isFull(batch, BATCH_ROWS)) batch.push(rows.at(at++).slice())

@@ -6,7 +6,7 @@
  *   FOR UPDATE and its kin       DECLARE keeps the snapshot; FETCH goes back to it, reads, and locks what it gives
  *   what looks late              the same: a STABLE function, a volatile one in the select list, a scan in a later branch of a UNION ALL
  *   more than that               run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file): also what
- *                                gets rows as an index names them, and what scans in a loop
+ *                                gets rows as an index names them, what scans in a loop, and a trigger's transition tables
  *   what writes                  only by PL/pgSQL's OPEN: run whole by the first FETCH
  *
  * A cursor that may move backwards keeps the rows it has read. WITH HOLD reads the rest when its transaction commits.
@@ -189,19 +189,19 @@ function declare(
   if (writes) return 'DECLARE CURSOR'
   const opened = async (): Promise<string> => {
     try {
-      const opens = scans(plan, session.catalog)
+      const isFleeting = readsTransitions(plan)
+      const opens = isFleeting ? 2 : scans(plan, session.catalog)
       const callsOnFetch =
         prepared.suspends &&
         !hold &&
         !session.mustAnswer &&
         prepared.unpopulated === undefined &&
         callsInPlace(prepared, session.catalog)
-      if (
-        strength !== undefined ||
-        callsOnFetch ||
-        (prepared.planned.writes.length === 0 && runsOnDemand(prepared, session.catalog))
-      )
-        cursor.view = await session.runner.openPortal(portal)
+      const onDemand =
+        prepared.planned.writes.length === 0 &&
+        runsOnDemand(prepared, session.catalog) &&
+        (!isFleeting || hasEffects(plan, session.catalog))
+      if (strength !== undefined || callsOnFetch || onDemand) cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)
       else if (opens > 1) await readAll(session, portal, call.sink)
       if (cursor.keys.length > 0) {
@@ -266,6 +266,8 @@ const LOCK_CLAUSES = {
 } as const
 
 const below = (plan: Plan): readonly Plan[] => [...inputsOf(plan), ...subplansOf(plan).map((subplan) => subplan.plan)]
+
+const readsTransitions = (plan: Plan): boolean => plan.kind === 'transition-scan' || below(plan).some(readsTransitions)
 
 /**
  * How often a plan looks into what is stored, once it has begun: 1 is one scan, which keeps what it saw when it was opened; 2
