@@ -202,9 +202,7 @@ export class ExtendedQuery implements NamedQueries {
       named.runs++
       this.closePortal(portal)
       const made = newPortal(portal, statement, parameters, resultFormats, prepared)
-      const readsRows = statement.isQuery || statement.tag === 'ExecuteStmt' || statement.tag === 'FetchStmt'
-      if (portal === '' ? prepared !== undefined && prepared.query.rowLocks.length > 0 : readsRows)
-        made.sequence = nextSequence(this.#session)
+      if (this.#session.transaction.isInSavepoint) made.sequence = nextSequence(this.#session)
       this.#session.portals.set(portal, made)
     })
   }
@@ -276,8 +274,7 @@ export class ExtendedQuery implements NamedQueries {
 
   execute(name: string, maxRows: number, sink: Sink): MaybePromise<void> {
     return this.#session.guard(() => {
-      if (this.#session.transaction.block === 'failed' && name !== '' && !this.#session.portals.has(name))
-        throw aborted()
+      if (this.#session.transaction.block === 'failed' && !this.#session.portals.has(name)) throw aborted()
       const portal = this.#portal(name)
       const { statement } = portal
       this.#session.transaction.refreshCatalog()

@@ -39,7 +39,7 @@ export interface Portal {
   tag?: string
   /** SQL cursors, and the protocol's portals that FETCH has read from, or that lock rows in portions. */
   cursor: CursorState | undefined
-  /** Its Bind's place among the cursors, for ROLLBACK TO SAVEPOINT. */
+  /** If it was bound in a savepoint, with which it ends: its place among the cursors. */
   sequence?: number
   /** EXPLAIN ANALYZE: the plan's counters. */
   readonly instruments?: Instruments

@@ -8,6 +8,8 @@ type Step = number | string | Buffer[]
 
 const open = (text: string): Buffer[] => [parse('', text), bind('p', '', [])]
 const ALL = open('table t order by id for update')
+const unnamed = (text: string): Buffer[] => [parse('', text), bind('', '', [])]
+const ONE = "create procedure pg_temp.one(inout a int) language sql as 'select 1'"
 const FREE = 'other: select id from t order by id for update skip locked'
 
 async function transcript({ port }: TestServer, steps: readonly Step[]): Promise<string[]> {
@@ -62,6 +64,24 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
       'of FETCH ends with it',
       ['savepoint s; declare c cursor for table t', open('fetch all c'), 1, 'rollback to s', 1],
     ],
+    ...[
+      'show work_mem',
+      'explain (costs off) select 1',
+      'call pg_temp.one(null)',
+      'set work_mem = 99',
+      'commit',
+      '',
+    ].flatMap((text): [string, Step[]][] => [
+      [`of "${text}" ends with it`, [ONE, 'savepoint s', open(text), 'rollback to s', 0]],
+      [`of "${text}" outlives a later one`, [ONE, open(text), 'savepoint s', 'rollback to s', 0]],
+    ]),
+    ['of ROLLBACK TO ends with it', ['savepoint s', open('rollback to s'), 0, ALL, 0]],
+    ['of ROLLBACK TO ends a failure', ['savepoint s', 'select 1 / 0', open('rollback to s'), 0, ALL, 0]],
+    [
+      'without a name ends with it',
+      ['savepoint s', open('rollback to s'), unnamed('table t'), [execute('p'), execute('')]],
+    ],
+    ['without a name fails with it', ['savepoint s', unnamed('select 1 / v from t'), [execute('')], [execute('')]]],
     ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
     ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],
     ['keeps its table', [ALL, 1, 'truncate t']],
