@@ -33,7 +33,14 @@ import {
   withParameterTypes,
 } from './statement.ts'
 import { aborted } from './transaction.ts'
-import { closeCursor, executeCursor, isReadAsCursor, nextSequence } from './utilities/cursors.ts'
+import {
+  closeCursor,
+  executeCursor,
+  isReadAsCursor,
+  locksAsItGives,
+  nextSequence,
+  openCursor,
+} from './utilities/cursors.ts'
 import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
 
@@ -173,7 +180,7 @@ export class ExtendedQuery implements NamedQueries {
     values: readonly (Buffer | null)[],
     resultFormats: readonly Format[],
   ): MaybePromise<void> {
-    return this.#binding(() => {
+    const bound = this.#binding(() => {
       const named = this.#named(name)
       let { statement } = named
       this.#session.queryText = statement.text
@@ -204,6 +211,19 @@ export class ExtendedQuery implements NamedQueries {
       const made = newPortal(portal, statement, parameters, resultFormats, prepared)
       if (this.#session.transaction.isInSavepoint) made.sequence = nextSequence(this.#session)
       this.#session.portals.set(portal, made)
+    })
+    if (portal === '') return bound
+    return bound instanceof Promise ? bound.then(() => this.#takeSnapshot(portal)) : this.#takeSnapshot(portal)
+  }
+
+  /** For a portal that locks rows and may wait for its Execute. It shows as active meanwhile: a table's lock may be in the way. */
+  #takeSnapshot(name: string): MaybePromise<void> {
+    const portal = this.#session.portals.get(name)
+    if (portal === undefined || !locksAsItGives(this.#session, portal)) return undefined
+    return this.#session.guard(() => {
+      this.#session.begin(portal.statement.text, this.#session.sink)
+      this.#session.awaitsSync = true
+      return openCursor(this.#session, portal)
     })
   }
 
@@ -360,6 +380,12 @@ export class ExtendedQuery implements NamedQueries {
   }
 
   sync(sink: Sink): MaybePromise<void> {
+    // The unnamed portal mostly runs right behind its Bind, and is faster without a snapshot to keep.
+    const waiting = this.#session.transaction.block === 'block' ? this.#takeSnapshot('') : undefined
+    return waiting instanceof Promise ? waiting.then(() => this.#sync(sink)) : this.#sync(sink)
+  }
+
+  #sync(sink: Sink): MaybePromise<void> {
     return this.#session.guard(() => {
       this.#session.sink = sink
       this.#session.awaitsSync = false

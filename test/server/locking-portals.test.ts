@@ -41,6 +41,30 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
     ['passes by its own later writes', [ALL, 1, 'delete from t where id = 2', 'insert into t values (9)', 0]],
     ['takes later changes', [ALL, 1, 'other: update t set v = 7 where id = 3; delete from t where id = 4', 9]],
     ['keeps its snapshot', [ALL, 1, 'other: insert into t values (6)', 'select count(*) from t', 0]],
+    ['has it from its Bind', [ALL, 'other: insert into t values (6)', 'insert into t values (7)', FREE, 0]],
+    ['has it in portions too', [ALL, 'other: insert into t values (0)', 'update t set v = 1 where id = 1', 2, 0]],
+    [
+      'gives the transaction its snapshot',
+      ['set transaction isolation level repeatable read', ALL, 'other: update t set v = 1 where id = 1', 0],
+    ],
+    ['locks its table at Bind', [ALL, 'other: begin; lock t in exclusive mode nowait', 'other: rollback', 0]],
+    [
+      'waits for its table at Bind',
+      [
+        'commit',
+        [parse('q', 'table t for update')],
+        "begin; set local lock_timeout = '50ms'",
+        'other: begin; lock t',
+        [bind('p', 'q', [])],
+        'other: rollback',
+      ],
+    ],
+    [
+      'without a name has it from the Sync',
+      [unnamed('table t order by id for update'), 'other: insert into t values (6)', [execute('')]],
+    ],
+    ['runs without a block', ['commit', [...ALL, execute('p')], FREE, ALL, 0]],
+    ['is read by FETCH alone', [ALL, 'other: insert into t values (0)', 'fetch 2 p', FREE]],
     [
       'meets a conflict',
       ['set transaction isolation level repeatable read', ALL, 1, 'other: update t set v = 1 where id = 3', 1, 1],

@@ -456,11 +456,23 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
 }
 
 /** A driver's portal becomes a cursor where it locks rows and is read in portions: it then locks only what it gives. */
-export function isReadAsCursor(session: Backend, portal: Portal, maxRows: number): boolean {
-  if (portal.cursor !== undefined) return true
-  if (maxRows === 0 || portal.execution !== undefined || portal.done || session.transaction.readOnly) return false
-  const { query, planned, suspends, unpopulated } = portal.prepared!
+export const isReadAsCursor = (session: Backend, portal: Portal, maxRows: number): boolean =>
+  portal.cursor !== undefined || (maxRows > 0 && locksAsItGives(session, portal))
+
+/** Whether it has not begun, and can be such a cursor. */
+export function locksAsItGives(session: Backend, { prepared, execution, done, cursor }: Portal): boolean {
+  if (prepared === undefined || (execution ?? cursor) !== undefined || done || session.transaction.readOnly)
+    return false
+  const { query, planned, suspends, unpopulated } = prepared
   return query.rowLocks.length > 0 && !suspends && unpopulated === undefined && !modifies(planned.plan)
+}
+
+/** Makes it one, with a snapshot of now. */
+export async function openCursor(session: Backend, portal: Portal): Promise<void> {
+  const cursor = (portal.cursor = newCursor(portal.statement, 0))
+  refuseGiven(session, portal.prepared!, portal.parameters)
+  portal.prepared = fittedTo(session, portal.prepared!, portal.parameters)
+  cursor.view = await session.runner.openPortal(portal)
 }
 
 /** The protocol's Execute. Gives its tag; undefined: it is suspended. */
@@ -470,21 +482,16 @@ export async function executeCursor(
   maxRows: number,
   sink: Sink,
 ): Promise<string | undefined> {
-  const isNew = portal.cursor === undefined
-  const cursor = (portal.cursor ??= newCursor(portal.statement, portal.sequence ?? 0))
-  if (cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+  if (portal.cursor?.failed === true) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
   try {
-    if (isNew) {
-      refuseGiven(session, portal.prepared!, portal.parameters)
-      session.lastQuery = portal.prepared = fittedTo(session, portal.prepared!, portal.parameters)
-      session.statementStart = session.queryStart
-      cursor.view = await session.runner.openPortal(portal)
-    }
+    session.statementStart = session.queryStart
+    if (portal.cursor === undefined) await openCursor(session, portal)
+    session.lastQuery = portal.prepared
     const asked = maxRows > 0 ? maxRows : ALL
-    const given = await new Reader(session, portal, cursor, sink, false).go('FETCH_FORWARD', asked)
+    const given = await new Reader(session, portal, portal.cursor!, sink, false).go('FETCH_FORWARD', asked)
     return given === asked ? undefined : commandTag(portal, given)
   } catch (error) {
-    cursor.failed = true
+    portal.cursor!.failed = true
     throw error
   }
 }
