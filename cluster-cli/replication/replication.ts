@@ -46,7 +46,10 @@ export async function replicationStatus(connection: pg.ClientConfig): Promise<St
   const own = await connected(connection, readStatus)
   const primary = own.nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) return own
-  return connected({ ...connection, ...addressOf(primary.address) }, readStatus).catch(() => own)
+  // Waiting for a silent primary takes so long that the first answer is out of date.
+  return connected({ ...connection, ...addressOf(primary.address) }, readStatus).catch(() =>
+    connected(connection, readStatus),
+  )
 }
 
 /** The same, of a server that is to get replicas: one on its own becomes a primary when it is asked for an invitation. */
@@ -101,7 +104,7 @@ export function printStatus({ cluster, term, policy, nodes }: Status): string {
   return `cluster ${cluster}, term ${term}, ${policy}\n${printTable(table)}`
 }
 
-/** Resolves when another node leads. The connection ends on the way: the old primary opens its database anew. */
+/** Resolves when `to` leads, or without it any other node. The connection ends on the way: the old primary opens its database anew. */
 export async function switchOver(connection: pg.ClientConfig, to: string | undefined): Promise<Status> {
   const before = await replicationStatus(connection)
   const primary = before.nodes.find(({ role }) => role === 'primary')
@@ -118,7 +121,10 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
   for (let tries = 0; ; tries++) {
     const now = await replicationStatus(impatient).catch(() => undefined)
     const next = now?.nodes.find(({ state }) => state === 'leading')
-    if (now !== undefined && next !== undefined && next.name !== primary.name) return now
+    if (now !== undefined && next !== undefined && next.name !== primary.name) {
+      if (to === undefined || next.name === to) return now
+      throw new Error(`${to} did not take over: ${next.name} is the primary now`)
+    }
     if (tries === 100 || performance.now() > end)
       throw new Error(
         next === undefined
