@@ -34,6 +34,8 @@ import type { Steering } from './steering.ts'
 const FAREWELL_MS = 200
 const GRACE_MS = 1000
 const SETTLE_MS = 60_000
+/** At a stop, a first join has so long for its welcome. */
+const WELCOME_MS = 5000
 
 export interface State extends Card {
   readonly cluster: string | undefined
@@ -317,8 +319,8 @@ export class Helm {
     const options = { ...this.#options, primary: addressOf(primary), isForReads: false, isWitness: false }
     const { folder, network, switchboard } = options
     const known = this.#identity
-    // A peer that misses its welcome is let in again. A newcomer would leave a member behind that nobody is.
-    const signal = known && this.#closing.signal
+    // A peer that misses its welcome is let in again. A newcomer may leave a member behind that nobody is.
+    const signal = known === undefined ? delayed(this.#closing.signal, WELCOME_MS) : this.#closing.signal
     // Nobody has chosen its name, and machines that were made from one image have the same.
     const name = known?.name ?? (this.#steering.options.isNamed ? options.name : randomBytes(4).toString('hex'))
     const newcomer = { ...newcomerOf(options, name), port: known?.port ?? options.clusterPort }
@@ -342,6 +344,10 @@ export class Helm {
         blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined, signal)).blocks!
       } catch (error) {
         refusal = isUnfinished(folder) ? undefined : (error as Error)
+        if (refusal !== undefined && known === undefined && signal.aborted)
+          options.log.warn(
+            `this server stops without a welcome: if the primary lists it, alopex-cli replication remove ${name}`,
+          )
         if (refusal !== undefined) return this.#openAlone()
         const secret = Buffer.from(readIdentity(folder)!.secret, 'hex')
         await copyAnew(options.primary, folder, secret, network !== undefined, undefined, signal)
@@ -634,3 +640,10 @@ const noPeersOfRanges = (hint: string): SqlError =>
 
 const onlyAsOne = (): SqlError =>
   sqlError('55000', 'nodes cannot be added while the consistency is "ap"', { hint: 'Set it to "cp" first.' })
+
+/** Aborted `ms` after `signal`. */
+function delayed(signal: AbortSignal, ms: number): AbortSignal {
+  const later = new AbortController()
+  signal.addEventListener('abort', () => setTimeout(() => later.abort(), ms).unref())
+  return later.signal
+}
