@@ -2,7 +2,7 @@
  * A conflict is a value that lost to one whose writer did not know of it. It is part of the row's history, so all peers list the same
  * ones, and a decision made on one of them reaches the others like any write.
  */
-import { type Author, type Copy, DEFAULT_RANK, Draft } from './copy.ts'
+import { type Author, type Copy, DEFAULT_RANK, DROPPED_RANK, Draft } from './copy.ts'
 import { byStrength, nameOf, ROW, THERE, type Write } from './history.ts'
 import { isThere, valuesOf, winnerOf, writesOf } from './values.ts'
 
@@ -21,7 +21,11 @@ export function conflictsOf(writes: readonly Write[]): Conflict[] {
   const winners = new Map<string, Write>()
   const values = new Set<string>()
   const conflicts: Conflict[] = []
-  const candidates = writes.filter(({ kind, rank }) => kind === 'value' && rank !== DEFAULT_RANK)
+  // A default counts only where it has won, over what a dropped column held.
+  const renewed = new Set(writes.filter(({ rank }) => rank === DROPPED_RANK).map(({ column }) => column))
+  const counts = (write: Write): boolean =>
+    write.rank !== DEFAULT_RANK || (renewed.has(write.column) && write === winnerOf(writes, write.column))
+  const candidates = writes.filter((write) => write.kind === 'value' && counts(write))
   if (new Set(candidates.map(({ column }) => column)).size === candidates.length) return conflicts
   const text = ({ column, value }: Write): string | null =>
     column !== ROW ? value : value === THERE ? JSON.stringify(Object.fromEntries(valuesOf(writes))) : null

@@ -55,6 +55,8 @@ export interface Author {
 
 /** The rank of a default that a new column has got: any write wins over it, and that is no conflict. */
 export const DEFAULT_RANK = -2
+/** The rank of what a dropped column held: it loses even to a default, and that is a conflict. */
+export const DROPPED_RANK = -3
 
 /** An entry of the outbox. Its row is read when it is recorded: triggers of triggers may note changes in another order than they had. */
 export interface Note {
@@ -96,7 +98,13 @@ export function record(
   let from = 0
   for (const [i, { values, alteration }] of notes.entries()) {
     if (alteration !== undefined)
-      alter(draft, alteration, rulesBefore(notes.slice(i + 1), rules), notes[from - 1]?.values)
+      alter(
+        draft,
+        alteration,
+        rulesBefore(notes.slice(i + 1), rules),
+        notes[from - 1]?.values,
+        notes[i + 1]?.alteration,
+      )
     if (values === undefined) continue
     recordRow(draft, notes.slice(from, i + 1), values, rulesBefore(notes.slice(i + 1), rules))
     from = i + 1
@@ -117,6 +125,9 @@ export function record(
 /** Under the names that the columns had then. */
 const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
   notes.reduceRight((later, { alteration }) => {
+    // Another column has its name now.
+    if (alteration?.kind === 'dropped' && rules.has(alteration.column))
+      return new Map(later).set(alteration.column, rules.get(alteration.column)!)
     if (alteration?.kind !== 'renamed') return later
     const earlier = new Map(later)
     earlier.delete(alteration.column)
@@ -125,12 +136,19 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
     return earlier
   }, rules)
 
-/** `rules`: just after it. `before`: the row as it was last noted. */
-function alter(draft: Draft, alteration: Alteration, rules: Rules, before: Values | undefined): void {
+/** `rules`: just after it. `before`: the row as it was last noted. A column that is renamed is first added under its new name. */
+function alter(
+  draft: Draft,
+  alteration: Alteration,
+  rules: Rules,
+  before: Values | undefined,
+  next?: Alteration,
+): void {
   const { kind, column } = alteration
+  const heir = next?.kind === 'renamed' && next.to === column ? next.column : undefined
   if (kind === 'dropped') markDropped(draft, column)
   else if (kind === 'kept') draft.remove(draft.writes.filter((write) => write.column.startsWith(DROPPED)))
-  else if (kind === 'added') renew(draft, column, alteration.value)
+  else if (kind === 'added') renew(draft, column, alteration.value, heir)
   else if (kind !== 'respelled') convert(draft, alteration, rules)
   else if (rules.get(column) !== 'set' || !respellSet(draft, column, before?.get(column), alteration.value))
     convert(draft, { ...alteration, kind: 'converted', factor: '1' }, rules)
@@ -148,12 +166,46 @@ function markDropped(draft: Draft, column: string): void {
   draft.add({ column: DROPPED + column, kind: 'value', value: null, at, rank: DEFAULT_RANK })
 }
 
-function renew(draft: Draft, column: string, value: string | null): void {
+/**
+ * Only a write's own peer can give it up, by dropping the column while that shows it: no other knows whether the write was carried
+ * over to `heir`, the column that takes the name, or was meant for the new column already. The rest stays as conflicts. Those name
+ * their origins, so each ends when its peer does give it up.
+ */
+function renew(draft: Draft, column: string, value: string | null, heir: string | undefined): void {
   const marks = writesOf(draft.writes, DROPPED + column, 'value')
   if (marks.length === 0) return
   const until = Math.max(...marks.map(({ at }) => at))
-  draft.remove([...marks, ...draft.writes.filter((write) => write.column === column && write.at <= until)])
+  const { writes } = draft
+  const dropped = writes.filter((write) => write.column === column && write.at <= until)
+  const winner = winnerOf(writes, column)
+  const isGivenUp = (write: Write): boolean =>
+    (originOf(write).writer === draft.author.writer ||
+      marks.some(({ writer, at }) => writer === originOf(write).writer && at >= write.at)) &&
+    (write.kind !== 'value' || write.value === winner!.value) &&
+    (heir === undefined || isCarriedOver(write, heir, writes))
+  const kept = dropped.filter((write) => write.rank !== DEFAULT_RANK && !isGivenUp(write))
+  draft.remove([...marks, ...dropped])
   draft.add({ column, kind: 'value', value, at: until + 1, rank: DEFAULT_RANK })
+  // Counts and items are kept as what they came to.
+  const held = valueIn(writes, column) ?? null
+  for (const write of new Map(kept.map((each) => [nameOf(originOf(each)), each])).values()) {
+    const lost = write.kind === 'value' && write.value !== winner!.value ? write.value : held
+    draft.add({ column, kind: 'value', value: lost, at: write.at, rank: DROPPED_RANK, restates: originOf(write) })
+  }
+}
+
+/**
+ * Whether `heir` was filled by somebody who had seen the write, or not at all. Another peer has seen it if its update is the row's
+ * last: one that it had not seen would still stand beside its own in the row's column.
+ */
+function isCarriedOver(write: Write, heir: string, writes: readonly Write[]): boolean {
+  const fillings = writesOf(writes, heir, 'value').filter(({ rank, value }) => rank !== DEFAULT_RANK || value !== null)
+  const isLast = (filling: Write): boolean =>
+    writesOf(writes, ROW, 'value').length === 1 &&
+    writes.every(({ column, rank, at }) => column === ROW || rank === DEFAULT_RANK || at <= filling.at)
+  const hasSeen = (filling: Write): boolean =>
+    filling.at >= write.at && (originOf(filling).writer === originOf(write).writer || isLast(filling))
+  return fillings.length === 0 || fillings.some(hasSeen)
 }
 
 /** Says each item again as the element in its place, so that a peer's removal still holds. False: the arrays do not match. */
@@ -345,7 +397,7 @@ export class Draft {
     const losers = before.filter((each) => each.value !== winner.value && each.rank !== DEFAULT_RANK)
     if (from === to) this.remove(before.filter((each) => !losers.includes(each)))
     else {
-      this.drop(({ column }) => column === from || column === to)
+      this.drop(({ column, rank }) => column === from || (column === to && rank !== DROPPED_RANK))
       for (const loser of losers) this.add({ ...loser, column: to, restates: originOf(loser) })
     }
     const at = Math.max(winner.at, ...losers.map((each) => each.at + 1))
