@@ -6,6 +6,7 @@
  * Both speak the highest version that both list. Fields that are not known are ignored.
  */
 import { byName, GONE, type History, ROW, THERE, type Write } from './history.ts'
+import type { Columns } from './names.ts'
 import { isDecimal } from './values.ts'
 
 export const VERSIONS: readonly number[] = [1]
@@ -21,6 +22,12 @@ export interface Hello {
   readonly to?: string
   /** It removes the mark of a dropped column that it still has (copy.ts). Earlier releases do not. */
   readonly heedsDrops?: boolean
+  /** It compares columns (names.ts): batches and acks tell those of their tables, and a first ack of nothing those of all. */
+  readonly pairsColumns?: boolean
+}
+export type TableColumns = readonly (readonly [table: string, columns: Columns])[]
+interface Told {
+  readonly columns?: TableColumns
 }
 export interface SentRow {
   readonly table: string
@@ -42,8 +49,13 @@ export type Message =
   | Hello
   | Level
   | { readonly type: 'refusal'; readonly reason: string }
-  | { readonly type: 'batch'; readonly upTo: number; readonly isLast: boolean; readonly rows: readonly SentRow[] }
-  | { readonly type: 'ack'; readonly upTo: number }
+  | ({
+      readonly type: 'batch'
+      readonly upTo: number
+      readonly isLast: boolean
+      readonly rows: readonly SentRow[]
+    } & Told)
+  | ({ readonly type: 'ack'; readonly upTo: number } & Told)
   | { readonly type: 'ask' }
 
 export const isNodeId = (id: unknown): id is string => typeof id === 'string' && /^[\w.:@-]{1,64}$/.test(id)
@@ -58,6 +70,10 @@ function isKey(key: unknown): boolean {
   const parts = isText(key) ? parsed(key) : undefined
   return Array.isArray(parts) && parts.length > 0 && parts.every(isText)
 }
+
+const isNamedList = (list: unknown, isValue: (value: unknown) => boolean): boolean =>
+  Array.isArray(list) && list.every((each) => Array.isArray(each) && isText(each[0]) && isValue(each[1]))
+const isColumns = (columns: unknown): boolean => isNamedList(columns, isText)
 
 function parsed(text: string): unknown {
   try {
@@ -79,13 +95,14 @@ const CHECKS: Readonly<Record<Message['type'], (fields: Record<string, unknown>)
     isWriter(writer) &&
     (to === undefined || isNodeId(to)),
   refusal: ({ reason }) => typeof reason === 'string',
-  batch: ({ upTo, isLast, rows }) =>
+  batch: ({ upTo, isLast, rows, columns = [] }) =>
+    isNamedList(columns, isColumns) &&
     isCount(upTo) &&
     typeof isLast === 'boolean' &&
     Array.isArray(rows) &&
     rows.length <= BATCH_ROWS_MAX &&
     rows.every((row: Partial<SentRow> | null) => isText(row?.table) && isKey(row?.key)),
-  ack: ({ upTo }) => isCount(upTo),
+  ack: ({ upTo, columns = [] }) => isCount(upTo) && isNamedList(columns, isColumns),
   ask: () => true,
   level: ({ acknowledged, sent, latest, busy, unapplied }) =>
     [acknowledged, sent, latest, busy, unapplied].every(isCount),

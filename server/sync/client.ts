@@ -78,7 +78,7 @@ export class Client {
       const identity = await ledger.identify(options.path, wanted)
       const key = options.secret === undefined ? undefined : keyOf(options.secret)
       const transport = new Transport(key)
-      const exchange = new Exchange(ledger, identity, options, transport)
+      const exchange = new Exchange(ledger, identity, options, transport, true)
       const closing = new AbortController()
       setMaxListeners(0, closing.signal)
       const parts = { options, id: identity.id, key, database, ledger, transport, exchange, closing, claim }

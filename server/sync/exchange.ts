@@ -19,6 +19,7 @@ import {
   takeBackDrops,
 } from './links.ts'
 import { receiveRows, recordLocal, retryBlocked, retryDue } from './merging.ts'
+import { columnsOf, requireSameNames } from './names.ts'
 import { type ClientOptions, Peer } from './options.ts'
 import type { TickResult } from './reports.ts'
 import { asSyncError, SyncError } from './result.ts'
@@ -41,6 +42,8 @@ export class Exchange {
   readonly #identity: Identity
   readonly #options: ClientOptions
   readonly #transport: Transport
+  /** The nodes of a cluster rename nothing while they are apart. */
+  readonly #mayRename: boolean
   /** Two nodes that call each other at once have two lines; the newer one is used. */
   readonly #connections = new Set<Connection>()
   readonly #calls = new Map<string, Promise<void>>()
@@ -48,7 +51,8 @@ export class Exchange {
   readonly #running = new Set<Promise<void>>()
   #isClosed = false
 
-  constructor(ledger: Ledger, identity: Identity, options: ClientOptions, transport: Transport) {
+  constructor(ledger: Ledger, identity: Identity, options: ClientOptions, transport: Transport, mayRename: boolean) {
+    this.#mayRename = mayRename
     this.#ledger = ledger
     this.#identity = identity
     this.#options = options
@@ -133,7 +137,7 @@ export class Exchange {
   #hello(): Hello {
     const { id, writer } = this.#identity
     if (id === null) throw new SyncError('no_node_id', 'this node has no id yet')
-    return { type: 'hello', versions: VERSIONS, node: id, writer, heedsDrops: true }
+    return { type: 'hello', versions: VERSIONS, node: id, writer, heedsDrops: true, pairsColumns: this.#mayRename }
   }
 
   #checked(message: Message): Remote {
@@ -146,7 +150,8 @@ export class Exchange {
     if (node === id || (this.#connectionTo(node)?.writer ?? writer) !== writer)
       throw new SyncError('refused', `two nodes have the id ${node}`)
     if (to !== undefined && to !== id) throw new SyncError('refused', `${id} answers there, not ${to}`)
-    return { node, writer, heedsDrops: message.heedsDrops === true }
+    const pairsColumns = this.#mayRename && message.pairsColumns === true
+    return { node, writer, heedsDrops: message.heedsDrops === true, pairsColumns }
   }
 
   #serve(line: Line, remote: Remote): void {
@@ -155,6 +160,7 @@ export class Exchange {
     this.errors.delete(remote.node)
     this.#missed.delete(remote.node)
     const serve = async (): Promise<void> => {
+      if (remote.pairsColumns) line.send({ type: 'ack', upTo: 0, columns: await this.#ledger.step(columnsOf) })
       while (!this.#isClosed) await this.#handle(connection, await line.read())
     }
     this.inBackground(
@@ -175,20 +181,26 @@ export class Exchange {
     switch (message.type) {
       case 'batch': {
         const rows = message.rows.map(({ table, key, history }) => ({ table, key, history: readHistory(history) }))
-        await receiveRows(ledger, rows, connection.writer)
-        connection.line.send({ type: 'ack', upTo: message.upTo })
+        const columns = await ledger.stepWithRows(async (step) => {
+          if (connection.pairsColumns) await requireSameNames(step, connection, message.columns ?? [])
+          await receiveRows(step, rows, connection.writer)
+          return connection.pairsColumns && (await columnsOf(step, rows))
+        })
+        connection.line.send({ type: 'ack', upTo: message.upTo, ...(columns && { columns }) })
         if (message.isLast) await retryBlocked(ledger)
         return
       }
       case 'ack': {
         const goesOn = this.#options.syncIntervalMs > 0 || connection.isAwaited
         const batch = await ledger.step(async (step) => {
+          if (connection.pairsColumns) await requireSameNames(step, connection, message.columns ?? [])
+          if (message.upTo === 0) return undefined
           if (!connection.heedsDrops) await takeBackDrops(step, connection, message.upTo)
           await takeAck(step, connection, message.upTo)
           return goesOn ? (await prepareBatch(step, connection)).batch : undefined
         })
         if (batch !== undefined) connection.line.send(batch)
-        if (batch?.isLast !== false) connection.isAwaited = false
+        if (message.upTo > 0 && batch?.isLast !== false) connection.isAwaited = false
         return
       }
       case 'ask':

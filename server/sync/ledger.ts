@@ -10,6 +10,7 @@ import type { RetryPolicy } from '../../replication/sync/delivery.ts'
 import {
   NOTE_SOURCE,
   noteFunction,
+  PAIRS_COLUMN,
   SYNC_SCHEMA,
   SYNC_VERSION,
   syncSchema,
@@ -187,6 +188,8 @@ export class Ledger {
       await sql.execute(OWN_PATH)
       await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
       await makeSchema(sql)
+      const pairs = "SELECT FROM pg_attribute WHERE attrelid = 'alopex_sync.peers'::regclass AND attname = 'pairs'"
+      if ((await sql.query(pairs)).length === 0) await sql.execute(`ALTER TABLE alopex_sync.peers ADD ${PAIRS_COLUMN}`)
     })
     const [{ version, oid }] = (await this.database.query('SELECT version, tableoid AS oid FROM alopex_sync.node')) as [
       { version: number; oid: number },
@@ -203,6 +206,8 @@ export class Ledger {
         throw new SyncError('wrong_node', `${path} belongs to node ${node!.id}: each node needs a path of its own`)
       const writer = `${id ?? 'local'}/${randomBytes(6).toString('hex')}`
       await sql.execute('UPDATE alopex_sync.node SET id = $1, writer = $2, home = $3', [id, writer, home])
+      // A restore numbers columns anew.
+      await sql.execute('UPDATE alopex_sync.peers SET pairs = DEFAULT')
       return { id, writer }
     })
   }

@@ -14,6 +14,7 @@ import { DROPPED } from '../../replication/sync/history.ts'
 import { BATCH_ROWS_MAX, type Level, type Message } from '../../replication/sync/message.ts'
 import { idOf, OF_ROWS, overRows, type RowName, readCopies } from './books.ts'
 import type { Step } from './ledger.ts'
+import { columnsOf, isRenaming } from './names.ts'
 import type { Peer } from './options.ts'
 import { BUSY } from './row.ts'
 
@@ -22,6 +23,8 @@ export interface Remote {
   readonly node: string
   readonly writer: string
   readonly heedsDrops: boolean
+  /** Both sides do. */
+  readonly pairsColumns: boolean
 }
 
 export interface Sending {
@@ -59,7 +62,7 @@ export async function prepareBatch(step: Step, remote: Remote): Promise<Sending>
   const { now, policy } = step
   for (let link = await linkTo(step, remote); link !== undefined && maySend(link, now, policy); ) {
     const candidates = await candidatesAfter(step, link.acknowledged)
-    if (candidates.length === 0) break
+    if (candidates.length === 0 || (remote.pairsColumns && (await isRenaming(step)))) break
     const isRetry = isInFlight(link)
     const next = nextBatch(link, candidates, remote.writer, now, policy)
     link = next.link
@@ -72,7 +75,7 @@ export async function prepareBatch(step: Step, remote: Remote): Promise<Sending>
       return { table, key, history: JSON.parse(history) as unknown }
     })
     const batch = { type: 'batch', upTo: link.sent, isLast: link.sent === step.sequence, rows } as const
-    return { batch, isRetry }
+    return { batch: remote.pairsColumns ? { ...batch, columns: await columnsOf(step, rows) } : batch, isRetry }
   }
   return NOTHING
 }

@@ -134,13 +134,13 @@ async function carryOutDecisions(step: Step): Promise<void> {
   for (const each of decided) await settle(step, each, (row) => row.decide(each.write, each.decision))
 }
 
-/** When it resolves they are on disk, applied or not. `source`: the sender's writer. */
+/** They are stored with the step, applied or not. `source`: the sender's writer. */
 export function receiveRows(
-  ledger: Ledger,
+  step: Step,
   rows: readonly (RowName & { readonly history: History })[],
   source: string,
 ): Promise<void> {
-  return ledger.stepWithRows((step) => settleAll(step, rows, (row, { history }) => row.merge(history, source)))
+  return settleAll(step, rows, (row, { history }) => row.merge(history, source))
 }
 
 /** Those whose time has come. Gives how many, without those that only waited for the program. */

@@ -3,6 +3,7 @@
  * table and column names are only looked up, and its keys and values are parameters.
  */
 import type { Rules } from '../../replication/sync/copy.ts'
+import type { Columns } from '../../replication/sync/names.ts'
 import type { Rule, Values } from '../../replication/sync/values.ts'
 import { type Declaration, outputText, SYNC_TRIGGER } from '../../sql/ddl/tables/sync-schema.ts'
 import type { Runner } from '../library/runner.ts'
@@ -105,6 +106,8 @@ export class Table {
   readonly key: readonly string[]
   readonly rules: Rules
   readonly rank: number
+  /** Of the columns that sync. */
+  readonly columnIds: Columns
   /** Columns that stay here, and those of peers that are not wanted. */
   readonly except: readonly string[]
   /** Columns that foreign keys refer to. */
@@ -141,6 +144,8 @@ export class Table {
     this.name = name!
     this.trigger = trigger
     this.rules = new Map(this.#columns.filter((each) => !except.includes(each)).map((each) => [each, ruleOf(each)]))
+    const numberOf = (column: string): string => types[columns.indexOf(column)]!.split(' ')[0]!
+    this.columnIds = Array.from(this.rules.keys(), (column) => [`${trigger}.${numberOf(column)}`, column])
     this.rank = RANKS[policy]
     this.except = except
     this.referenced = referenced

@@ -77,7 +77,7 @@ export class Peers {
         syncIntervalMs: TICK_MS,
         onError: (error: Error) => log.error({ err: error }, `could not sync "${database.name}": ${error.message}`),
       })
-      this.#exchanges.set(database, new Exchange(database.ledger, all[place]!, options, this.#transport))
+      this.#exchanges.set(database, new Exchange(database.ledger, all[place]!, options, this.#transport, false))
     }
     const host = network === undefined ? '127.0.0.1' : network.listen === '*' ? '0.0.0.0' : network.listen
     const failed = (error: Error): void => log.error({ err: error }, 'could not accept a peer')

@@ -46,6 +46,9 @@ CREATE OR REPLACE TRIGGER alopex_sync_truncate BEFORE TRUNCATE ON ${table}
   FOR EACH STATEMENT EXECUTE FUNCTION alopex_sync.note(${args});
 ALTER TABLE ${table} ENABLE ALWAYS TRIGGER alopex_sync, ENABLE ALWAYS TRIGGER alopex_sync_truncate;`
 
+/** Of `peers`; a client adds it to the table of an earlier release. */
+export const PAIRS_COLUMN = "pairs text NOT NULL DEFAULT '[]'"
+
 export const syncSchema = (): string => `
 CREATE SCHEMA alopex_sync;
 
@@ -95,7 +98,8 @@ CREATE TABLE alopex_sync.peers (
   sent bigint NOT NULL DEFAULT 0,
   attempts integer NOT NULL DEFAULT 0,
   due_at bigint NOT NULL DEFAULT 0,
-  has_failed boolean NOT NULL DEFAULT false
+  has_failed boolean NOT NULL DEFAULT false,
+  ${PAIRS_COLUMN}
 );
 
 CREATE TABLE alopex_sync.unapplied (
