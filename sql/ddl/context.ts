@@ -100,9 +100,11 @@ export function beginDdl(session: Backend, call: UtilityCall, statement: Stateme
   return { session, statement, call, editor }
 }
 
-/** For binding expressions and queries under the catalog as it is now, this statement's changes included. */
-export const binder = (ddl: Ddl): BindContext =>
-  bindContext(ddl.session, ddl.statement.source, ddl.statement.givenTypes, true)
+/**
+ * For binding expressions and queries under the catalog as it is now, this statement's changes included. They outlive the statement,
+ * so they cannot have its parameters.
+ */
+export const binder = (ddl: Ddl): BindContext => bindContext(ddl.session, ddl.statement.source, [], true)
 
 /** False during a cluster's upgrade, when nothing may be stored that only this release reads. */
 export const isUpgraded = (ddl: Ddl): boolean => ddl.session.server.cluster?.hasOlderNodes !== true

@@ -40,6 +40,7 @@ import { scopeOf } from '../../routines/rights.ts'
 import { routineContext } from '../../routines/sql-language.ts'
 import type { Backend } from '../../session/backend.ts'
 import { mayEndTransaction } from '../../session/control.ts'
+import { selectInto } from '../../session/select-into.ts'
 import type { Field } from '../../session/session.ts'
 import { bindContext, fieldOf, isQueryNode, routineNamesOf, type Statement } from '../../session/statement.ts'
 import { define } from '../../session/utility.ts'
@@ -513,7 +514,7 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
     let final: Query | undefined
     const queries: Query[] = []
     nodes.forEach((each, i) => {
-      if (polymorphic || !isQueryNode(each)) return
+      if (polymorphic || !isQueryNode(selectInto(each))) return
       const context = routineContext(session, row, source, row.argTypes)
       const query = bind({ ...context, routine: { ...context.routine!, isKept: false } }, each)
       for (const relation of context.relationsUsed) used.add(relation)
