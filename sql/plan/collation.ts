@@ -4,7 +4,6 @@
  *     name COLLATE "de-x-icu" || 'x'        said: de-x-icu
  *     lower(city)                           the column's
  *     'a' || 5                              none of its own: the database's
- *     current_user || 'x'                   a `name` that is not made of text has "C"
  *
  * Expressions carry only what was stated (`collation` of a column, a COLLATE); the rest is found here when it is asked for.
  * So whoever replaces an expression has to keep what it gave to those around it: `standingFor`, `asColumn`.
@@ -34,17 +33,13 @@ export interface Found {
   readonly rival?: { readonly collation: Oid; readonly from: Expression }
 }
 
-/** Those of information_schema: character_data, sql_identifier, yes_or_no. */
-const DOMAINS_IN_C = [13224, 13226, 13234]
 /** PostgreSQL's types that have a collation, and their arrays; of users' types domains may have one. */
 const COLLATABLE: ReadonlySet<Oid> = new Set(
-  [OID.text, OID.varchar, OID.bpchar, OID.name, OID.unknown, 1009, 1015, 1014, 1003, ...DOMAINS_IN_C].map(oid),
+  [OID.text, OID.varchar, OID.bpchar, OID.name, OID.unknown, 1009, 1015, 1014, 1003].map(oid),
 )
 const FIRST_USER_OID = 16384
 export const isCollatable = (type: Oid): boolean => type >= FIRST_USER_OID || COLLATABLE.has(type)
 const NAMES: ReadonlySet<Oid> = new Set([OID.name, oid(1003)])
-/** Where no collation is given, these have "C": so the database's has to be spelled out. */
-export const isName = (type: Oid): boolean => NAMES.has(type)
 
 /** A conversion to a domain with a collation of its own, which counts as a column's does. */
 export const hasDomainCollation = (e: Expression): boolean =>
@@ -85,17 +80,13 @@ function findByForm(e: Expression): Found | undefined {
   const implied = (collation: Oid): Found => ({ collation, strength: IMPLIED, from: e })
   if (e.collation !== undefined)
     return isStating(e) ? { collation: e.collation, strength: STATED, from: e } : implied(e.collation)
+  if (e.kind === 'var' || e.kind === 'column') return implied(NAMES.has(e.type) ? C_COLLATION : DEFAULT_COLLATION)
   const parts = partsOf(e)
-  if (DOMAINS_IN_C.includes(e.type) || (isName(e.type) && !parts.some(givesCollation))) return implied(C_COLLATION)
-  if (e.kind === 'var' || e.kind === 'column') return implied(DEFAULT_COLLATION)
   if (parts.length === 0) return undefined
   let before = known.get(e)
   if (before === undefined) known.set(e, (before = { found: ofAll(parts) }))
   return before.found
 }
-
-const givesCollation = (e: Expression): boolean =>
-  COLLATABLE.has(e.type) || (find(e)?.collation ?? DEFAULT_COLLATION) !== DEFAULT_COLLATION
 
 /** The parts whose collations make an expression's own, and by which its function goes. */
 export function partsOf(e: Expression): readonly Expression[] {
@@ -134,12 +125,8 @@ export function partsOf(e: Expression): readonly Expression[] {
     case 'distinct':
     case 'any-array':
       return [e.left, e.right]
-    case 'case': {
-      const results = e.whens.map((each) => each.then)
-      // The planner guards values with ELSE NULL, which must not give a name the collation "C".
-      const { otherwise: last } = e
-      return last.kind === 'const' && last.value === null && last.collation === undefined ? results : [...results, last]
-    }
+    case 'case':
+      return [...e.whens.map((each) => each.then), e.otherwise]
     case 'array':
       return e.elements
     case 'subscript':
@@ -154,20 +141,15 @@ export function partsOf(e: Expression): readonly Expression[] {
 /** What a function of these arguments goes by, and whether they dispute it. */
 export const foundCollation = (args: readonly Expression[]): Found | undefined => ofAll(args)
 
-function unlessDefault(found: Found | undefined, ofName: boolean): Oid | undefined {
+function unlessDefault(found: Found | undefined): Oid | undefined {
   if (found?.rival !== undefined) return CONFLICT
-  const collation = found?.collation ?? DEFAULT_COLLATION
-  return collation === DEFAULT_COLLATION && !ofName ? undefined : collation
+  return found === undefined || found.collation === DEFAULT_COLLATION ? undefined : found.collation
 }
 
 /** Undefined: the database's. */
-export const collationOf = (e: Expression): Oid | undefined => unlessDefault(find(e), isName(e.type))
+export const collationOf = (e: Expression): Oid | undefined => unlessDefault(find(e))
 /** What a function of these arguments goes by. */
-export const commonCollation = (args: readonly Expression[]): Oid | undefined =>
-  unlessDefault(
-    ofAll(args),
-    args.some((arg) => isName(arg.type)),
-  )
+export const commonCollation = (args: readonly Expression[]): Oid | undefined => unlessDefault(ofAll(args))
 
 const isStated = (e: Expression): boolean => find(e)?.strength === STATED
 
@@ -207,11 +189,8 @@ export function fieldCollations({ type, fields }: Extract<Expression, { kind: 'r
 }
 
 /** A column's own, to be spread likewise. */
-export const collationOfColumn = ({
-  collation,
-}: {
-  readonly collation?: Oid | undefined
-}): { readonly collation?: Oid } => (collation === undefined ? {} : { collation })
+export const collationOfColumn = ({ collation }: { readonly collation?: Oid }): { readonly collation?: Oid } =>
+  collation === undefined ? {} : { collation }
 
 /** To be spread into what describes an expression: a column, a sort key. */
 export const collationPart = (e: Expression): { readonly collation?: Oid } => {

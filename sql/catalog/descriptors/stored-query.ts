@@ -5,7 +5,6 @@
  *     create view v as select a from t;  alter table t add b int;     t's columns in the query: a  →  a, b
  */
 import { oid } from '../../../storage/keys/brand.ts'
-import { isName } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { ColumnInfo, Query, Relation } from '../../plan/query.ts'
 import type { Catalog, ColumnRow } from '../catalog.ts'
@@ -52,7 +51,5 @@ export const columnInfo = (column: ColumnRow, name = column.name): ColumnInfo =>
   name,
   type: typeOf(column),
   typmod: column.typmod,
-  ...(column.collation !== 0 && (column.collation !== 100 || isName(column.type))
-    ? { collation: column.collation }
-    : {}),
+  ...(column.collation !== 0 && column.collation !== 100 ? { collation: column.collation } : {}),
 })

@@ -8,7 +8,6 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { comparison, functionCall } from '../../plan/calls.ts'
-import { isName } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -91,14 +90,7 @@ const isNull = (arg: Expression, negated: boolean): Expression => ({
   ...BOOLEAN,
 })
 
-/** A name's own "C" would dispute the key's collation. */
-const constant = ({ type, typmod, collation }: PartitionKey, value: Value): Expression => ({
-  kind: 'const',
-  value,
-  type,
-  typmod,
-  ...(isName(type) && { collation }),
-})
+const constant = ({ type, typmod }: PartitionKey, value: Value): Expression => ({ kind: 'const', value, type, typmod })
 
 /** The operator takes text where the key is varchar. */
 function operands(catalog: Catalog, operator: Oid, ...args: Expression[]): Expression[] {

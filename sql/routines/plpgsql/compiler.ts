@@ -101,7 +101,6 @@ export class Compiler implements Surroundings {
 
   variable(name: string, type: Oid, options: Partial<Variable> = {}): Variable {
     const ofType = this.session.catalog.typeRow(type)?.collation
-    const collation = ofType && (this.collation ?? ofType)
     const made: Variable = {
       name,
       slot: this.variables.length,
@@ -110,7 +109,7 @@ export class Compiler implements Surroundings {
       constant: false,
       notNull: false,
       shape: this.shapeOf(type),
-      ...(collation && (type !== OID.name || collation !== ofType) ? { collation } : {}),
+      ...(ofType && type !== OID.name ? { collation: this.collation ?? ofType } : {}),
       ...options,
     }
     this.variables.push(made)

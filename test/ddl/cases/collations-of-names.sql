@@ -1,31 +1,7 @@
--- A name has the collation "C", unless it is made of text or given another.
-create table w (n name, t text, i text collate "en-x-icu", ni name collate "en-x-icu", nd name collate "default");
-insert into w values ('B', 'a', 'a', 'B', 'B'), ('a', 'B', 'B', 'a', 'a');
-create function fn() returns name language sql as $$select 'B'::name$$;
-select collation for ('B'::name), collation for (current_user), collation for (fn()), collation for (1::name), collation for ('{B}'::name[]);
-select collation for (t::name), collation for (i::name), collation for (nd), collation for ('B'::text::name) from w limit 1;
-select collation for (current_user || t), collation for (current_user || i), collation for (coalesce(t, fn())) from w limit 1;
-select collation for (table_name), collation for (table_type || '') from information_schema.tables limit 1;
-select 'B'::name < i from w;
-select current_user::text < i from w;
-select 'B'::information_schema.sql_identifier < i from w;
-select t from w order by case when t = 'a' then i else current_user end;
-select t from w order by coalesce(i, current_user);
-select i from w union select 'c'::name;
-select 'B'::name < i collate "en-x-icu", nd < i, i like 'a'::name || '%' from w;
-prepare q(name) as select $1 < i from w;
-execute q('B');
-with recursive r(x) as (select 'a'::name union all select n from w, r where false) select * from r;
-with recursive r(x) as (select 'a'::text union all select x || current_user from r where false) select * from r;
-create table c as select current_user a, current_user::text b, t::name c, i::name d, null::name e from w;
-select attname, attcollation::regcollation from pg_attribute where attrelid = 'c'::regclass and attnum > 0 order by attnum;
-create function pl(a name, b text) returns text language plpgsql as $$begin return collation for (a) || (a < b); end$$;
-select pl(n, t), pl(ni, i) from w;
+-- Names are equal as their collation says, and LIKE goes by bytes where columns dispute theirs.
 create collation ci (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+create table w (n name, t text, i text collate "en-x-icu");
+insert into w values ('B', 'a', 'a'), ('a', 'B', 'B');
 select n = 'b' collate ci, n <> 'b'::text collate ci, t collate ci = 'b'::name from w;
-create table p (n name collate "en-x-icu") partition by range (n);
-create table p1 partition of p for values from ('a') to ('C');
-create table p2 partition of p default;
-insert into p values ('B'), ('d');
-insert into p2 values ('A');
-select tableoid::regclass, n from p order by n;
+select i like n::text || '%', i not like n::text from w;
+select n < i from w;
