@@ -71,6 +71,13 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     for (const asked of fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 60) })) await expectSame(asked)
   })
 
+  test('conditions that go together do not turn an equality into a loop over all pairs', async () => {
+    const asked = 'select count(*) from large x join crowd y on y.g = x.h + 1 where x.id % 1 = 0 and abs(x.h) = x.h'
+    await expectSame(asked)
+    const { rows } = await clients[1]!.query(`explain ${asked}`)
+    expect(JSON.stringify(rows)).toContain('Hash Join')
+  })
+
   test('EXISTS with <> needs no files for many rows of few keys', async () => {
     const asked = 'select count(*) from crowd x where exists (select from crowd y where y.g % 2 = x.id and y.g <> x.g)'
     await expectSame(asked)

@@ -466,8 +466,9 @@ function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
   return { cost, build }
 }
 
-/** Its count of rows comes from conditions on a CTE or subquery, of which there are no statistics. */
+/** Its count of rows comes from conditions on a CTE or subquery, which has no statistics, or from several that may go together. */
 function isGuessed(plan: Plan): boolean {
+  if (plan.kind === 'seq-scan') return plan.filter?.kind === 'and' && plan.estimate.totalCost > SHORT_COST
   if (plan.kind === 'project') return isGuessed(plan.input)
   if (plan.kind === 'nested-loop' || plan.kind === 'hash-join') return isGuessed(plan.outer) || isGuessed(plan.inner)
   return plan.kind === 'filter' && plan.input.estimate.rows > FEW_ROWS
