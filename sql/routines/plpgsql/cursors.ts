@@ -6,7 +6,7 @@ import type { FetchStmt, Node } from '@pgsql/types'
 import type { Portals } from '../../session/portal.ts'
 import { selectInto } from '../../session/select-into.ts'
 import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
-import { closeCursor } from '../../session/utilities/cursors.ts'
+import { closeCursor, nextAtHand } from '../../session/utilities/cursors.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
@@ -196,8 +196,17 @@ function compileFetch(c: Compiler, { line, cursor, direction, into }: StatementO
   const targets = into?.targets.map((name) => c.target(name))
   const count = typeof direction.count === 'object' ? c.value(direction.count, INTEGER) : undefined
   const { slot } = c.found
+  const isNext = direction.count === 1 && (direction.kind === 'forward' || direction.kind === 'relative')
   c.emit((next) => (frame) => {
     const name = portalName(frame, variable)
+    const portal = isNext ? frame.session.portals.get(name) : undefined
+    const row = portal === undefined ? 'more' : nextAtHand(frame.session, portal)
+    if (row !== 'more') {
+      if (targets !== undefined) assignRow(frame, targets, row, columnsOf(portal!.prepared!))
+      frame.rowCount = row === undefined ? 0 : 1
+      frame.values[slot] = row !== undefined
+      return next
+    }
     const many = count?.(frame)
     if (many === null) throw sqlError('22004', 'relative or absolute cursor position is null')
     return fetch(
@@ -313,9 +322,11 @@ function* portalRows(frame: Frame, name: string): Steps {
   )
   try {
     for (;;) {
-      const { rows } = yield* utilityRows(frame, { utility, fragment: undefined }, [])
-      if (rows.length === 0) return 0
-      yield [[...rows[0]!]]
+      const portal = frame.session.portals.get(name)
+      let row = portal === undefined ? ('more' as const) : nextAtHand(frame.session, portal)
+      if (row === 'more') row = (yield* utilityRows(frame, { utility, fragment: undefined }, [])).rows[0]
+      if (row === undefined) return 0
+      yield [[...row]]
     }
   } finally {
     const portal = frame.session.portals.get(name)

@@ -265,7 +265,13 @@ const LOCK_CLAUSES = {
   'key-share': 'FOR KEY SHARE',
 } as const
 
-const below = (plan: Plan): readonly Plan[] => [...inputsOf(plan), ...subplansOf(plan).map((subplan) => subplan.plan)]
+const belowPlans = new WeakMap<Plan, readonly Plan[]>()
+function below(plan: Plan): readonly Plan[] {
+  let plans = belowPlans.get(plan)
+  if (plans === undefined)
+    belowPlans.set(plan, (plans = [...inputsOf(plan), ...subplansOf(plan).map((subplan) => subplan.plan)]))
+  return plans
+}
 
 const readsTransitions = (plan: Plan): boolean => plan.kind === 'transition-scan' || below(plan).some(readsTransitions)
 
@@ -291,7 +297,7 @@ function scans(plan: Plan, catalog: Catalog): number {
     case 'recursive-union':
       return scans(plan.step, catalog) > 0 ? 2 : inside
     default:
-      return inside > 0 && subplansOf(plan).length > 0 ? 2 : inside
+      return inside > 0 && below(plan).length > inputsOf(plan).length ? 2 : inside
   }
 }
 
@@ -389,12 +395,16 @@ async function pull(
   } finally {
     if (now !== undefined && session.transaction.txn === txn) cursor.view = txn!.switchView(now)
   }
+  noteRead(session, cursor, batch)
+  return batch
+}
+
+function noteRead(session: Backend, cursor: CursorState, batch: readonly MutableRow[]): void {
   cursor.count += batch.length
   cursor.piece = rowsAtOnce(batch.at(-1), batch.at(-2))
   if (batch.length > 0 && cursor.keys.length > 0) cursor.last = batch[batch.length - 1]
   if (cursor.scroll) cursor.rows ??= newStore(session)
   if (batch.length > 0) cursor.rows?.add(batch.slice())
-  return batch
 }
 
 /** Everything that is left, into the store. */
@@ -453,6 +463,25 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
     portal.cursor.failed = true
     throw error
   }
+}
+
+/** FETCH NEXT, where the plan has made that row already, or its last. 'more': it has to run, which may have to wait. */
+export function nextAtHand(session: Backend, portal: Portal): Row | undefined | 'more' {
+  const { cursor } = portal
+  if (cursor === undefined || cursor.failed) return 'more'
+  let row: Row
+  if (cursor.position < cursor.count) row = cursor.rows!.at(cursor.position - cursor.dropped)
+  else if (cursor.complete) {
+    cursor.position = cursor.count + 1
+    return undefined
+  } else if (cursor.failure === undefined && portal.pendingAt < portal.pending.length) {
+    const made = portal.pending[portal.pendingAt++]!.slice()
+    portal.sent++
+    noteRead(session, cursor, [made])
+    row = made
+  } else return 'more'
+  cursor.position++
+  return row.slice(0, row.length - cursor.keys.length)
 }
 
 /** A driver's portal becomes a cursor where it locks rows and is read in portions: it then locks only what it gives. */
