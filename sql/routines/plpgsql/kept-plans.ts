@@ -1,5 +1,5 @@
 /**
- * PostgreSQL plans the text of an EXECUTE each time. Here that costs as much as thirty runs, so a text that comes again keeps its
+ * PostgreSQL plans the text of an EXECUTE each time. Here that takes far longer than a short run, so a text that comes again keeps its
  * plan, for as long as planning would begin from the same: catalog, settings, role, and tables of about the same sizes.
  */
 import { LRUCache } from 'lru-cache'
