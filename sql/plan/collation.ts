@@ -189,8 +189,11 @@ export function fieldCollations({ type, fields }: Extract<Expression, { kind: 'r
 }
 
 /** A column's own, to be spread likewise. */
-export const collationOfColumn = ({ collation }: { readonly collation?: Oid }): { readonly collation?: Oid } =>
-  collation === undefined ? {} : { collation }
+export const collationOfColumn = ({
+  collation,
+}: {
+  readonly collation?: Oid | undefined
+}): { readonly collation?: Oid } => (collation === undefined ? {} : { collation })
 
 /** To be spread into what describes an expression: a column, a sort key. */
 export const collationPart = (e: Expression): { readonly collation?: Oid } => {
