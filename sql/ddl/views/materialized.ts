@@ -42,7 +42,11 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
   if (name.relpersistence === 'u') throw sqlError('0A000', 'materialized views cannot be unlogged')
   if (defaultsToTemporary(ddl, name.schemaname))
     throw sqlError('42501', 'cannot create temporary table within security-restricted operation')
-  const [bound, b] = await bindLocked(ddl, (context) => bind(context, node.query!))
+  const [bound, b] = await bindLocked(ddl, (context) => {
+    // They are refused below, in other words than those of other DDL.
+    context.parameters.push(...ddl.statement.givenTypes)
+    return bind(context, node.query!)
+  })
   const query = settled(ddl, bound)
   if (query.ctes.some((cte) => cte.query.command !== 'select'))
     throw sqlError('0A000', 'materialized views must not use data-modifying statements in WITH')

@@ -13,6 +13,7 @@ select command, tried(command) from unnest(array[
   'create table d (a int default $1)',
   'create table part partition of whole for values in ($1)',
   'create view v as select $1 as a',
+  'create materialized view m as select $1 as a',
   'create index on t (n) where n > $1',
   'create policy p on t using (n = $1)',
   'create domain small as int check (value < $1)',
