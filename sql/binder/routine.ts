@@ -184,7 +184,7 @@ export function bindProcedureCall(
   const path = namesOf(node.funcname)
   const name = path.at(-1)!
   const schema = path.length > 1 ? path.at(-2) : undefined
-  const scope = createScope(undefined, 'other')
+  const scope = createScope(undefined, 'call')
   // JDBC declares an OUT parameter as void.
   if (!b.parametersFixed)
     for (const [i, type] of b.parameters.entries()) if (type === OID.void) b.parameters[i] = OID.unknown
