@@ -4,10 +4,12 @@
  * So a node remembers which of its columns is which of each peer's, and can tell when the two have to wait for each other.
  */
 
-/** A table's columns: each has an id that it keeps when it is renamed, and a name. */
+/** A table's columns: each has an id that it keeps when it is renamed, which ends in a dot and its number, and a name. */
 export type Columns = readonly (readonly [id: string, name: string])[]
 /** The ids of a column here and at the peer, and the last name that it had on both. */
 export type Pair = readonly [own: string, other: string, name: string]
+
+const layoutOf = (columns: Columns): string => JSON.stringify(columns.map(([id, name]) => [id.split('.').at(-1), name]))
 
 /** `crossed`: a name that is still one column's on one side, and on the other side another's. */
 export function pairColumns(
@@ -16,9 +18,13 @@ export function pairColumns(
   other: Columns,
 ): { readonly pairs: readonly Pair[]; readonly crossed: string | undefined } {
   const [here, there] = [new Map(own), new Map(other)]
-  const pairs = known
-    .filter(([a, b]) => here.has(a) && there.has(b))
-    .map(([a, b, name]): Pair => [a, b, here.get(a) === there.get(b) ? here.get(a)! : name])
+  const left = known.filter(([a, b]) => here.has(a) && there.has(b))
+  // Columns that first met while one peer was behind were paired wrongly. Once it has caught up, the tables are alike, and
+  // some column has no partner. If all have one, tables whose columns had different orders may be in the middle of a swap.
+  const hasCaughtUp = left.length < own.length && layoutOf(own) === layoutOf(other)
+  const pairs = hasCaughtUp
+    ? []
+    : left.map(([a, b, name]): Pair => [a, b, here.get(a) === there.get(b) ? here.get(a)! : name])
   const isTaken = (columns: Columns, id: string, name: string): boolean =>
     columns.some((each) => each[0] !== id && each[1] === name)
   const crossed = pairs.find(([a, b, name]) => isTaken(own, a, name) || isTaken(other, b, name))?.[2]

@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { Client, ClientOptions } from '../../server/sync/sync.ts'
-import { agreed, inSync, type Node, ok, pair, temporaryFolder } from './nodes.ts'
+import { agreed, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 const alter = (...changes: string[]): string => changes.map((change) => `ALTER TABLE t ${change}`).join(';')
 const FILL = `${alter('ADD x_new text')}; UPDATE t SET x_new = upper(x)`
@@ -80,6 +80,18 @@ test('a column that is set aside under another name is waited for too', async ()
   const migrate = `${alter('RENAME x TO z', 'ADD x text')}; ${set('x = upper(z)')}`
   const steps = [`a ${migrate}`, `b ${set("x = 'w'")}`, 'refused', `b ${migrate}`]
   expect(await after(steps)).toEqual({ rows: '1 W y', lost: ['X'] })
+})
+
+test('a peer that joins before it has set a column aside goes on syncing when it has', async () => {
+  const schema = 'CREATE TABLE t (id int PRIMARY KEY, x text) WITH (alopex.sync = on)'
+  const migrate = alter('RENAME x TO z', 'ADD x text')
+  const [a, b] = [await startNode('a', {}, `${schema}; ${migrate}`), await startNode('b', {}, schema)]
+  await ok(a.connect(b.peer))
+  await inSync(a)
+  await b.sql(migrate)
+  await a.sql(`INSERT INTO t VALUES (1, 'z', 'x')`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT z, x FROM t')).toEqual([['z', 'x']])
 })
 
 test('the peers of an earlier release get their pairs', async () => {
