@@ -14,11 +14,19 @@ export async function columnsOf(step: Step, rows?: readonly { readonly table: st
 }
 
 /** Until a tick has recorded a rename, histories have the old names. It never records one for a key that no row can have here. */
-export async function isRenaming({ sql }: Step): Promise<boolean> {
-  const text = `SELECT FROM alopex_sync.outbox o WHERE stage = 'new' AND operation = 'check' AND columns[1] = 'renamed'
+export async function isRenaming(step: Step): Promise<boolean> {
+  const text = `SELECT id, table_name, key FROM alopex_sync.outbox o
+    WHERE stage = 'new' AND id > $1 AND operation = 'check' AND columns[1] = 'renamed'
     AND EXISTS (SELECT FROM alopex_sync.rows r WHERE r.table_name = o.table_name AND r.key = o.key
-      AND coalesce(r.shown::json -> 1, 'null')::text <> '[]') LIMIT 1`
-  return (await sql.query(text)).length > 0
+      AND coalesce(r.shown::json -> 1, 'null')::text <> '[]') ORDER BY id LIMIT 1`
+  for (let after = '0'; ; ) {
+    const [entry] = await step.sql.query<{ id: string; table_name: string; key: string }>(text, [after])
+    if (entry === undefined) return false
+    const table = (await step.tables()).get(entry.table_name)
+    const row = await step.attempt(async () => await table?.read(entry.key))
+    if (!(row instanceof SyncError && row.code.startsWith('22'))) return true
+    after = entry.id
+  }
 }
 
 /** Throws `refused` while a name means another column to the peer. */

@@ -113,3 +113,16 @@ test('a rename holds nothing up for a row whose key does not fit', async () => {
   expect((await b.wait()).error().code).toBe('unapplied')
   expect(await ok(a.get('k'))).toBe('v')
 })
+
+test('a rename holds nothing up for a deleted row whose key no longer fits', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id text PRIMARY KEY, x text) WITH (alopex.sync = on)')
+  for (const text of [`INSERT INTO t VALUES ('one', 'x')`, 'DELETE FROM t']) {
+    await a.sql(text)
+    await inSync(a)
+  }
+  const anew = 'DROP TABLE t; CREATE TABLE t (id int PRIMARY KEY, x text) WITH (alopex.sync = on)'
+  for (const node of [a, b]) await node.sql(`${anew}; ${alter('RENAME x TO z')}`)
+  await ok(a.put('k', 'v'))
+  await inSync(a)
+  expect(await ok(b.get('k'))).toBe('v')
+})
