@@ -157,7 +157,8 @@ export class Exchange {
   #serve(line: Line, remote: Remote): void {
     const connection: Connection = { ...remote, line, asking: [], isAwaited: false }
     this.#connections.add(connection)
-    this.errors.delete(remote.node)
+    // Until its columns are compared, the line may end as the last one did.
+    if (!remote.pairsColumns) this.errors.delete(remote.node)
     this.#missed.delete(remote.node)
     const serve = async (): Promise<void> => {
       if (remote.pairsColumns) line.send({ type: 'ack', upTo: 0, columns: await this.#ledger.step(columnsOf) })
@@ -199,6 +200,7 @@ export class Exchange {
           await takeAck(step, connection, message.upTo)
           return goesOn ? (await prepareBatch(step, connection)).batch : undefined
         })
+        if (message.upTo === 0) this.errors.delete(connection.node)
         if (batch !== undefined) connection.line.send(batch)
         if (message.upTo > 0 && batch?.isLast !== false) connection.isAwaited = false
         return

@@ -76,6 +76,15 @@ test.each([
   expect((await after([`a ${SWAP}`, ...steps, 'refused', `b ${SWAP}`])).rows).toBe(rows)
 })
 
+test('each wait names the column, however often the peer is called again', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, x text, y text) WITH (alopex.sync = on)')
+  await inSync(a)
+  await a.sql(`${SWAP}; INSERT INTO t VALUES (1, 'x', 'y')`)
+  await untilRefused(a, b)
+  for (let timeoutMs = 60; timeoutMs < 200; timeoutMs += 10)
+    expect((await a.wait({ timeoutMs })).error().message).toContain('"x" of table')
+})
+
 test('a column that is set aside under another name is waited for too', async () => {
   const migrate = `${alter('RENAME x TO z', 'ADD x text')}; ${set('x = upper(z)')}`
   const steps = [`a ${migrate}`, `b ${set("x = 'w'")}`, 'refused', `b ${migrate}`]
