@@ -196,17 +196,8 @@ function compileFetch(c: Compiler, { line, cursor, direction, into }: StatementO
   const targets = into?.targets.map((name) => c.target(name))
   const count = typeof direction.count === 'object' ? c.value(direction.count, INTEGER) : undefined
   const { slot } = c.found
-  const isNext = direction.count === 1 && (direction.kind === 'forward' || direction.kind === 'relative')
   c.emit((next) => (frame) => {
     const name = portalName(frame, variable)
-    const portal = isNext ? frame.session.portals.get(name) : undefined
-    const row = portal === undefined ? 'more' : nextAtHand(frame.session, portal)
-    if (row !== 'more') {
-      if (targets !== undefined) assignRow(frame, targets, row, columnsOf(portal!.prepared!))
-      frame.rowCount = row === undefined ? 0 : 1
-      frame.values[slot] = row !== undefined
-      return next
-    }
     const many = count?.(frame)
     if (many === null) throw sqlError('22004', 'relative or absolute cursor position is null')
     return fetch(
@@ -230,13 +221,20 @@ function* fetch(
 ): Task {
   const portal = frame.session.portals.get(name)
   if (portal === undefined) throw sqlError('34000', `cursor "${name}" does not exist`)
-  const text = node.ismove ? 'MOVE' : 'FETCH'
-  const utility = ofFrame(frame, makeStatement({ FetchStmt: node }, text, text, []))
-  const { rows, tag } = yield* utilityRows(frame, { utility, fragment: undefined }, [])
-  const count = Number(tag.slice(tag.indexOf(' ') + 1))
+  const isNext =
+    Number(node.howMany) === 1 && (node.direction === 'FETCH_FORWARD' || node.direction === 'FETCH_RELATIVE')
+  let row = isNext ? nextAtHand(frame.session, portal) : ('more' as const)
+  let count = row === undefined ? 0 : 1
+  if (row === 'more') {
+    const text = node.ismove ? 'MOVE' : 'FETCH'
+    const utility = ofFrame(frame, makeStatement({ FetchStmt: node }, text, text, []))
+    const { rows, tag } = yield* utilityRows(frame, { utility, fragment: undefined }, [])
+    row = rows[0]
+    count = Number(tag.slice(tag.indexOf(' ') + 1))
+  }
   if (targets !== undefined) {
     const columns: Columns = columnsOf(portal.prepared!)
-    assignRow(frame, targets, rows[0], columns)
+    assignRow(frame, targets, row, columns)
   }
   frame.rowCount = count
   frame.values[found] = count > 0
