@@ -75,7 +75,7 @@ async function noteAdded(ddl: Ddl, table: RelationRow, column: string, value: st
       ${NOTE} SELECT ${quoteLiteral(name!)}, key, 'check', ${textArray(["'added'", quoteLiteral(column), "'1'", 'value'])}
         FROM (${marked}) AS keys LEFT JOIN (SELECT ${keyText(key)}, ${value} FROM ONLY ${fullName(ddl, table)}) AS held (key, value) USING (key);
       RAISE WARNING '"%" syncs: what the dropped column "%" held is discarded on all peers', ${quoteLiteral(table.name)}, ${quoteLiteral(column)}
-        USING DETAIL = 'What other peers wrote is listed in alopex_conflicts until they have dropped it too.',
+        USING DETAIL = 'What other peers wrote is listed in alopex_conflicts. It stays there if the new column reaches them first.',
           HINT = 'To keep what peers have, sync between dropping the column and adding it.';
     ELSIF ${table.columns.some(({ dropped }) => dropped)} AND EXISTS (${written(column)}) THEN
       RAISE WARNING '"%" syncs: "%" gets the values that were written under that name', ${quoteLiteral(table.name)}, ${quoteLiteral(column)}
