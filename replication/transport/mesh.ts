@@ -223,7 +223,7 @@ class Peer {
   #retry: NodeJS.Timeout | undefined
   #isClosed = false
   /** Of this turn of the event loop: they go out in one write. */
-  #parts: Buffer[] = []
+  readonly #parts: Buffer[] = []
 
   constructor(node: NodeId, address: MeshAddress, options: MeshOptions, credentials: () => Credentials) {
     this.#node = node
