@@ -3,11 +3,16 @@
  * limits only end what hangs: no test passes or fails by how fast the machine is.
  */
 import { defineConfig } from 'vitest/config'
+import { strippedSources } from './support/stripped-sources.ts'
 
 // PGHOST and its kin would send the commands under test to a server of the developer's own.
 for (const name of Object.keys(process.env)) if (/^PG[A-Z]/.test(name)) delete process.env[name]
+// Each of some thousand processes would read them as it starts, and none leaves this machine.
+delete process.env.NODE_EXTRA_CA_CERTS
 
 export default defineConfig({
+  // support/tiny-ranges.ts replaces a module, which only Vitest's own loader can.
+  plugins: process.env.ALOPEX_TEST_RANGE_ROWS === undefined ? [strippedSources] : [],
   test: {
     setupFiles: ['test/support/parser.ts', 'test/support/properties.ts', 'test/support/tiny-ranges.ts'],
     globalSetup: ['test/support/shared-cluster.ts'],

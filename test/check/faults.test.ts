@@ -8,7 +8,8 @@ import { Nodes } from './nodes.ts'
 
 const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializable']
 
-const CYCLES = 30
+/** Each fault at each level. */
+const CYCLES = FAULTS.length * LEVELS.length
 
 describe.each([
   { name: 'a primary with replicas', isDistributed: false },
