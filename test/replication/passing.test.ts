@@ -244,6 +244,33 @@ test('a session of the primary reads from the replica what it has written', asyn
   expect(await rowsOf(client, isFar, [0])).toEqual([[false, 21]])
 })
 
+test('what sets or shows something of a session stays on the primary, also in functions and views', async () => {
+  const client = await connect(primary)
+  await client.query(`
+    create extension pg_trgm;
+    create function choose(tenant text) returns text stable language plpgsql as $$ begin return set_config('app.tenant', tenant, false); end $$;
+    create function enter(tenant text) returns text stable language sql as 'select choose(tenant)';
+    create view entered as select enter('third');
+    create view my_statements as select name from pg_prepared_statements;
+    create function my_count() returns int stable language sql as 'select count(*)::int from PG_PREPARED_STATEMENTS'`)
+  await client.query("set alopex.read_from = 'replica'")
+  await expect.poll(() => rowsOf(client, 'select pg_is_in_recovery()')).toEqual([[true]])
+  await client.query('select set_limit(0.75)')
+  expect(await rowsOf(client, 'show pg_trgm.similarity_threshold')).toEqual([['0.75']])
+  for (const [sql, tenant] of [
+    ["select choose('first')", 'first'],
+    ["select enter('second')", 'second'],
+    ['table entered', 'third'],
+  ] as const) {
+    await client.query(sql)
+    expect(await rowsOf(client, 'show app.tenant')).toEqual([[tenant]])
+  }
+  await client.query('listen here; prepare mine as select 1')
+  expect(await rowsOf(client, 'select pg_listening_channels()')).toEqual([['here']])
+  expect(await rowsOf(client, 'table my_statements')).toEqual([['mine']])
+  expect(await rowsOf(client, 'select my_count()')).toEqual([[1]])
+})
+
 test('what one session was told of its commit, another one sees', async () => {
   const writer = await connect(primary)
   const reader = await connect(replica)

@@ -24,6 +24,7 @@ test.each([
   `delete from t where pg_catalog."set_config"('a.b', 'c', false) = ''`,
   'select pg_try_advisory_lock(1)',
   'insert into t select setseed(0)',
+  'select set_limit(0.5)',
   'set seed = 0.5',
   'select U&"setsee\\0064"(0)',
 ])('%s lasts', async (sql) => {

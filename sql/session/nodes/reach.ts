@@ -63,10 +63,12 @@ const PRIMARY_FUNCTIONS =
 const CALLS = /\b(\w+)"?\s*\(/g
 const SHARED_STATEMENTS = /(?:^|;|\b(?:begin|then|else|loop))\s*(?:lock|notify|listen)\s+[\w"]/i
 const STRINGS_AND_COMMENTS = /('[^']*')|--.*|\/\*[\s\S]*?(?:\*\/|$)/g
+const WORDS = /\w+/g
+const SETTERS = /^(?:set_config|set_limit)$/
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
 const OWN_FUNCTIONS =
-  /^(?:alopex_\w+|random|pg_(?:backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
+  /^(?:alopex_\w+|random|set_config|set_limit|setseed|current_query|query_to_xml\w*|ts_stat|pg_(?:listening_channels|notification_queue_usage|cursor|prepared_\w+|lock_status|safe_snapshot_blocking_pids|backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
 const OWN_RELATIONS =
   /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
 const FIRST_USER_OID = 16_384
@@ -84,7 +86,7 @@ class Found {
 
 /** A statement that begins otherwise than with these four words, or what would make one of those last. */
 const MAY_LAST =
-  /(?:^|;)\s*(?!(?:insert|update|delete|select)\b)[^\s;]|\btemp(?:orary)?\b|set_config|setseed|advisory|u&/i
+  /(?:^|;)\s*(?!(?:insert|update|delete|select)\b)[^\s;]|\btemp(?:orary)?\b|set_config|set_limit|setseed|advisory|u&/i
 
 /** False: the text neither leaves state, nor sets, nor deallocates. That is far quicker to tell than to parse it. */
 export const mayLast = (sql: string): boolean => MAY_LAST.test(sql)
@@ -98,10 +100,10 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     lookAt(node, catalog, found)
     writes ||= found.isForPrimary
   }
-  const { leavesState, sets, isOwn, readsSequence } = found
+  const { leavesState, sets, readsSequence } = found
   const isForPrimary = writes || leavesState || (nodes.length === 1 && setsTransaction(nodes[0]!))
   const movesBlock = leavesState || (writes && found.movesBlock)
-  const isQuery = !isForPrimary && !sets && !isOwn && !readsSequence && nodes.length > 0 && nodes.every(reads)
+  const isQuery = !isForPrimary && !sets && !found.isOwn && !readsSequence && nodes.length > 0 && nodes.every(reads)
   const named = nodes.length === 1 ? namedBy(nodes[0]!) : {}
   return {
     isForPrimary,
@@ -169,20 +171,21 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
 function read(name: string, catalog: Catalog | undefined, found: Found): void {
   if (OWN_RELATIONS.test(name)) found.isOwn = true
   if (catalog === undefined) return
-  const { writing, shared, sequences } = relationsOf(catalog)
+  const { writing, shared, own, sequences } = relationsOf(catalog)
   if (writing.has(name)) found.isForPrimary = true
   if (shared.has(name)) found.movesBlock = true
+  if (own.has(name)) found.isOwn = true
   if (sequences.has(name) || name === 'pg_sequences') found.readsSequence = true
 }
 
 function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undefined, found: Found): void {
   const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
   const name = last?.String?.sval ?? ''
-  if (name === 'set_config') found.sets = true
+  if (SETTERS.test(name)) found.sets = true
   // It holds to the end of its transaction, in which a write may follow.
   if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
   if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
-  if (OWN_FUNCTIONS.test(name)) found.isOwn = true
+  if (isOwn(name, catalog)) found.isOwn = true
   if (name === 'pg_sequence_last_value') found.readsSequence = true
   if (mayWrite(name, catalog)) found.isForPrimary = true
   if (isShared(name, catalog)) found.movesBlock = true
@@ -197,16 +200,33 @@ const isShared = (name: string, catalog: Catalog | undefined): boolean =>
 const bodiesOf = (name: string, catalog: Catalog | undefined): string[] =>
   (catalog?.functionsByName(name) ?? []).flatMap(({ oid, body }) => (oid >= FIRST_USER_OID ? (body ?? []) : []))
 
-/** Also through the functions that they call, however those are declared. */
-function holdsShared(first: readonly string[], catalog: Catalog | undefined): boolean {
+const holdsShared = (bodies: readonly string[], catalog: Catalog | undefined): boolean =>
+  someCode(
+    bodies,
+    catalog,
+    (code) => SHARED_STATEMENTS.test(code) || callsIn(code).some((name) => SHARED_FUNCTIONS.test(name)),
+  )
+
+const isOwn = (name: string, catalog: Catalog | undefined): boolean =>
+  OWN_FUNCTIONS.test(name) ||
+  someCode(
+    bodiesOf(name, catalog),
+    catalog,
+    (code) =>
+      callsIn(code).some((each) => OWN_FUNCTIONS.test(each)) ||
+      (code.toLowerCase().match(WORDS) ?? []).some((word) => OWN_RELATIONS.test(word)),
+  )
+
+const callsIn = (code: string): string[] =>
+  [...code.matchAll(CALLS)].flatMap(([, name]) => [name!, name!.toLowerCase()])
+
+/** Also of the functions that they call, however those are declared. */
+function someCode(first: readonly string[], catalog: Catalog | undefined, isSuch: (code: string) => boolean): boolean {
   const bodies = new Set(first)
   for (const body of bodies) {
     const code = body.replace(STRINGS_AND_COMMENTS, ' $1')
-    if (SHARED_STATEMENTS.test(code)) return true
-    for (const name of [...code.matchAll(CALLS)].flatMap(([, name]) => [name!, name!.toLowerCase()])) {
-      if (SHARED_FUNCTIONS.test(name)) return true
-      for (const inner of bodiesOf(name, catalog)) bodies.add(inner)
-    }
+    if (isSuch(code)) return true
+    for (const name of callsIn(code)) for (const inner of bodiesOf(name, catalog)) bodies.add(inner)
   }
   return false
 }
@@ -223,6 +243,7 @@ interface Relations {
   readonly version: number
   readonly writing: ReadonlySet<string>
   readonly shared: ReadonlySet<string>
+  readonly own: ReadonlySet<string>
   readonly sequences: ReadonlySet<string>
 }
 const knownRelations = new WeakMap<Catalog, Relations>()
@@ -232,20 +253,22 @@ function relationsOf(catalog: Catalog): Relations {
   if (known?.version !== catalog.version) {
     const writing = viewsCalling(catalog, mayWrite)
     const shared = writing.size === 0 ? writing : viewsCalling(catalog, isShared)
+    const own = viewsCalling(catalog, isOwn, OWN_RELATIONS)
     const sequences = new Set([...catalog.relations()].filter(({ kind }) => kind === 'S').map(({ name }) => name))
-    knownRelations.set(catalog, (known = { version: catalog.version, writing, shared, sequences }))
+    knownRelations.set(catalog, (known = { version: catalog.version, writing, shared, own, sequences }))
   }
   return known
 }
 
-/** The names of views that lock rows or call such a function, also through other views. */
-function viewsCalling(catalog: Catalog, isSuch: typeof mayWrite): ReadonlySet<string> {
+/** The names of views that lock rows, call such a function or read such a relation, also through other views. */
+function viewsCalling(catalog: Catalog, isSuch: typeof mayWrite, relations?: RegExp): ReadonlySet<string> {
   const answers = new Map<Oid, boolean>()
   const isForPrimary = (relation: Oid): boolean => {
     if (!answers.has(relation)) {
       const row = catalog.relation(relation)
       answers.set(relation, false) // views can be made to refer to each other
-      answers.set(relation, row?.kind === 'v' && holdsWrite(row.view))
+      const isNamed = relations?.test(row?.name ?? '') === true
+      answers.set(relation, isNamed || (row?.kind === 'v' && holdsWrite(row.view)))
     }
     return answers.get(relation) === true
   }
