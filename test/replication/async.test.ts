@@ -15,8 +15,17 @@ const GUARDED = `
   create trigger replica before insert or update on guarded for each statement execute function logged();
   create rule ruled as on update to guarded do also insert into guarded_log (what) values ('rule');
   alter table guarded enable always trigger always, enable replica trigger replica, enable always rule ruled;
-  insert into guarded (id, place, during) values (1, 1, '[1,2)'), (2, 2, '[2,3)')`
-const OF_GUARDED = 'select g::text from guarded g union all select l::text from guarded_log l order by 1'
+  insert into guarded (id, place, during) values (1, 1, '[1,2)'), (2, 2, '[2,3)');
+  create table guarded_line (id int primary key, place int unique, name text);
+  create unique index on guarded_line (lower(name));
+  insert into guarded_line values (1, 1, 'a'), (2, 2, 'b'), (3, 3, 'c'), (4, 9, 'd'), (5, 10, 'e')`
+/** Each row gets what one with a higher key has given up. */
+const MOVING_UP = `
+  update guarded_line set place = 4 where id = 3; update guarded_line set place = 3 where id = 2;
+  update guarded_line set place = 2 where id = 1; insert into guarded_line values (0, 1, 'z');
+  update guarded_line set name = 'f' where id = 5; update guarded_line set name = 'e' where id = 4`
+const OF_GUARDED =
+  'select g::text from guarded g union all select l::text from guarded_log l union all select p::text from guarded_line p order by 1'
 
 test(
   'another node takes over, and what only the old primary had answered can be made again',
@@ -57,6 +66,7 @@ test(
       first,
       'update guarded set drawn = default, place = 3 - place, during = int4range(3 - id, 4 - id) where id < 3',
     )
+    await ask(first, MOVING_UP)
     const guarded = await ask(first, OF_GUARDED)
     await ask(first, 'create role forgotten')
     await ask(first, 'create table "two\nlines; --" ()')

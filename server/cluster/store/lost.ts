@@ -14,7 +14,7 @@ import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { EntryStore } from '../../../replication/log/entry-store.ts'
 import type { Entry } from '../../../replication/raft/message.ts'
-import { type ChangedRow, changedRowReader } from '../../../sql/embedded/changed-rows.ts'
+import { type ChangedRow, changedRowReader, type RowBefore } from '../../../sql/embedded/changed-rows.ts'
 import type { LostChange } from '../../../sql/session/nodes/cluster.ts'
 import { quoteLiteral } from '../../../sql/types/text/quote.ts'
 import { forEachOperation, splitStored } from '../../../storage/engine/batch.ts'
@@ -27,6 +27,7 @@ import { openKv } from '../../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../../storage/range/local-log.ts'
 import { openMachine } from '../../../storage/range/machine.ts'
 import { ASIDE } from './pieces.ts'
+import { inReplayOrder } from './replay-order.ts'
 
 const REPORT = '.lost'
 const SCANNED_ROWS = 1024
@@ -54,12 +55,13 @@ export async function reportLost(
   try {
     // What a lost change replaced: a lost row, or one that both stores had. The old store may have taken that away since.
     const lost = new Map<Key, Buffer>()
-    const read = await changedRowReader(kv, (key, at) => {
+    const before: RowBefore = (key, at) => {
       const earlier = lost.get(key)
       if (earlier !== undefined) return earlier.length === 0 ? undefined : earlier
       const found = engine.get(key, timestamp(at - 1)) ?? now.get(key, timestamp(at - 1))
       return found && Buffer.from(found.buffer.subarray(found.start, found.end))
-    })
+    }
+    const read = await changedRowReader(kv, before)
     if (old?.hasForgottenMissing(own) === true) {
       const first = firstVersionAt(missing, engine) ?? kv.now()
       await file.write(`${JSON.stringify(earlierChanges(node, first, path))}\n`)
@@ -68,7 +70,7 @@ export async function reportLost(
     for (const versions of versionsOf(missing, engine)) {
       // A table's definition is many entries, and told once; equal rows are told each.
       const lines = new Map<string, string>()
-      for (const { key, timestamp: at, value } of versions.toSorted(removalsFirst)) {
+      for (const { key, timestamp: at, value } of commitByCommit(versions, before)) {
         const changed = read({ key, at, value })
         lost.set(key, value)
         if (changed === undefined) continue
@@ -127,9 +129,15 @@ function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readon
   }
 }
 
-/** Within a commit: a new row may need the unique value of one that went. */
-const removalsFirst = (a: Row, b: Row): number =>
-  a.timestamp - b.timestamp || Math.sign(a.value.length) - Math.sign(b.value.length)
+/** Each is ordered when its turn has come: `before` knows the earlier ones by then. */
+function* commitByCommit(versions: readonly Row[], before: RowBefore): Iterable<Row> {
+  const commits = new Map<Timestamp, Row[]>()
+  for (const version of versions.toSorted((a, b) => a.timestamp - b.timestamp)) {
+    if (!commits.has(version.timestamp)) commits.set(version.timestamp, [])
+    commits.get(version.timestamp)!.push(version)
+  }
+  for (const writes of commits.values()) yield* inReplayOrder(writes, before)
+}
 
 function lineOf(node: string, { at, row, ...changed }: ChangedRow): string {
   const lost: LostChange = {
