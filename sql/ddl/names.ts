@@ -60,18 +60,22 @@ export function chooseRelationName(
   }
 }
 
-export function chooseConstraintName(
+export const chooseConstraintName = (...asked: Parameters<typeof constraintNames>): string =>
+  constraintNames(...asked).next().value
+
+/** The free ones: t_a_fkey, t_a_fkey1 … */
+export function* constraintNames(
   catalog: Catalog,
   namespace: Oid,
   first: string,
   second: string | undefined,
   label: string,
   others: readonly string[],
-): string {
+): Generator<string, never> {
   const taken = new Set(others)
   for (let pass = 0; ; pass++) {
     const name = objectName(first, second, pass === 0 ? label : `${label}${pass}`)
-    if (!taken.has(name) && !constraintNameTaken(catalog, namespace, name)) return name
+    if (!taken.has(name) && !constraintNameTaken(catalog, namespace, name)) yield name
   }
 }
 

@@ -204,11 +204,8 @@ export class Objects {
     if (table.rowSecurity === true) this.#secured++
     if (table.rules !== undefined) this.#ruled.set(table.oid, table)
     for (const parent of table.parents ?? NOTHING) {
-      const children = [...this.children(parent), table]
-      this.#children.set(
-        parent,
-        children.sort((a, b) => a.oid - b.oid),
-      )
+      const children = this.children(parent)
+      this.#children.set(parent, children.toSpliced(children.findLastIndex(({ oid }) => oid < table.oid) + 1, 0, table))
     }
     for (const constraint of table.constraints) {
       if (constraint.foreignKey === undefined) continue

@@ -9,40 +9,51 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
+import { passNode } from '../../types/deadline.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
-import { chooseConstraintName, nameAddition } from '../names.ts'
+import { constraintNames, nameAddition } from '../names.ts'
 import { firstRow, fullName, keyEquality, ownQuery, quoted } from '../query.ts'
 
 /** The parts of a new foreign key. */
-export function addReferencedParts(ddl: Ddl, tableOid: Oid, whole: ConstraintRow): void {
-  for (const partition of ddl.editor.children(whole.foreignKey!.table))
-    if (partition.bound !== undefined) addPart(ddl, tableOid, whole, partition)
+export const addReferencedParts = (ddl: Ddl, tableOid: Oid, whole: ConstraintRow): void =>
+  addParts(ddl, tableOid, whole, ddl.editor.children(whole.foreignKey!.table))
+
+/** The table is written once: with each part it would be written anew, and be longer each time. */
+function addParts(ddl: Ddl, tableOid: Oid, top: ConstraintRow, first: readonly RelationRow[]): void {
+  const table = current(ddl, tableOid)
+  const names = constraintNames(
+    ddl.editor,
+    table.namespace,
+    table.name,
+    nameAddition(top.columns.map((number) => table.columns[number - 1]!.name)),
+    'fkey',
+    table.constraints.map((each) => each.name),
+  )
+  const partsOf = (whole: ConstraintRow, children: readonly RelationRow[]): ConstraintRow[] =>
+    children.flatMap((child) => {
+      if (child.bound === undefined) return []
+      passNode()
+      const part = partFor(ddl, whole, child, names.next().value)
+      return [part, ...partsOf(part, ddl.editor.children(child.oid))]
+    })
+  const parts = partsOf(top, first)
+  if (parts.length > 0) update(ddl, { ...table, constraints: [...table.constraints, ...parts] })
 }
 
-function addPart(ddl: Ddl, tableOid: Oid, whole: ConstraintRow, partition: RelationRow): void {
-  const table = current(ddl, tableOid)
+function partFor(ddl: Ddl, whole: ConstraintRow, partition: RelationRow, name: string): ConstraintRow {
   const key = whole.foreignKey!
   const columns = columnsIn(current(ddl, key.table), partition)
   const index = partition.indexes.find((each) => ddl.editor.relation(each)!.parents?.[0] === whole.index)
-  const part: ConstraintRow = {
+  return {
     ...whole,
     oid: ddl.editor.nextOid(),
-    name: chooseConstraintName(
-      ddl.editor,
-      table.namespace,
-      table.name,
-      nameAddition(whole.columns.map((number) => table.columns[number - 1]!.name)),
-      'fkey',
-      table.constraints.map((each) => each.name),
-    ),
+    name,
     ...(index === undefined ? {} : { index }),
     foreignKey: { ...key, table: partition.oid, columns: key.columns.map((number) => columns[number]!) },
     parent: whole.oid,
     inheritance: { count: 1, local: false },
   }
-  update(ddl, { ...table, constraints: [...table.constraints, part] })
-  addReferencedParts(ddl, tableOid, part)
 }
 
 /** Whoever refers to the partitioned table refers to its new partition. */
@@ -50,7 +61,7 @@ export async function referToPartition(ddl: Ddl, parent: RelationRow, partition:
   for (const { table, constraint } of [...ddl.editor.referencing(parent.oid)]) {
     if (constraint.parent !== undefined && !isReferencedPart(table, constraint)) continue
     await lockRelation(ddl, table.oid, 'share-row-exclusive')
-    addPart(ddl, table.oid, constraint, current(ddl, partition))
+    addParts(ddl, table.oid, constraint, [current(ddl, partition)])
   }
 }
 
