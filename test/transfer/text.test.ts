@@ -84,6 +84,22 @@ test('what can mean two things has to be said', async () => {
   expect((await load('v\n1,5\n2,25\n', { separator: ';' })).rows).toEqual(['(1.5)', '(2.25)'])
 })
 
+test('addresses and lists do not make thousands of decimals', async () => {
+  const hosts = 'lat,ip\n52.520,192.168.178.100\n48.137,192.168.178.101\n'
+  const rows = ['(52.520,192.168.178.100)', '(48.137,192.168.178.101)']
+  expect(await load(hosts)).toEqual({ types: 'lat numeric, ip text', rows })
+  expect((await load(hosts, {}, 'CREATE TABLE people (lat numeric, ip inet)')).rows).toEqual(rows)
+  await expect(load(hosts.replaceAll(',', ';'))).rejects.toThrow('nothing says whether "52.520"')
+  expect((await load('n;x\n1.200.100.100;a\n1.500;b\n')).rows).toEqual(['(1200100100,a)', '(1500,b)'])
+
+  const parts = 'weight,bins\n1.250,"1,2"\n2.500,"3,4"\n'
+  await expect(load(parts)).rejects.toThrow('line 2: nothing says whether "1.250"')
+  expect(await load(parts, { decimal: '.' })).toEqual({
+    types: 'weight numeric, bins text',
+    rows: ['(1.250,"1,2")', '(2.500,"3,4")'],
+  })
+})
+
 test('no group of thousands begins with a zero', async () => {
   expect((await load('id,w\n1,"0,125"\n2,"1,250"\n')).rows).toEqual(['(1,0.125)', '(2,1.250)'])
   expect((await load('id;w\n1;0.125\n2;1.250\n')).rows).toEqual(['(1,0.125)', '(2,1.250)'])

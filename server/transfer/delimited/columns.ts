@@ -2,6 +2,7 @@
  * Finds what each column holds, from all of its cells: the narrowest type that takes every one. A cell that only text can hold is
  * remembered, because it is often a slip.
  */
+import { isIPv4 } from 'node:net'
 import { ConfigError } from '../../config/config.ts'
 import { type Conventions, type DayOrder, type Decimal, isNothing, momentOf, numberOf, truthOf } from './cells.ts'
 
@@ -35,6 +36,9 @@ class ColumnStudy {
   /** NA beside nothing but NO: codes of countries, for all that one can tell. Text loses nothing. */
   #hasNamibia = false
   #isAllNorway = true
+  /** 192.168.178.100 is also a number with points between its thousands. */
+  #isAllAddresses = true
+  #isAllLists = true
   readonly #moments = new Set<string>()
   #agreed = 0
   /** A cell that made it text too early to tell, and how many numbers or dates have followed it. */
@@ -44,6 +48,8 @@ class ColumnStudy {
     this.#hasNamibia ||= text.trim() === 'NA'
     if (isNothing(text)) return
     this.#isAllNorway &&= text.trim() === 'NO'
+    this.#isAllAddresses &&= isIPv4(text.trim())
+    this.#isAllLists &&= /^\d+(?:,\d+)*$/.test(text)
     this.cells++
     this.#hasDigits ||= /[\d０-９]/.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
@@ -88,9 +94,16 @@ class ColumnStudy {
     return found?.text
   }
 
-  get found(): FoundColumn {
+  /** It can be read in the one way alone. */
+  isOnly(kind: Kind, not: Kind): boolean {
+    return !this.#isAllAddresses && this.possible.has(kind) && !this.possible.has(not)
+  }
+
+  /** `decimal`: as the user has said. */
+  found(decimal: Decimal | undefined): FoundColumn {
     const { possible, slip } = this
-    if (this.cells === 0 || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
+    if (decimal === '.' && this.isOnly('comma', 'point') && this.#isAllLists) return { type: 'text' }
+    if (this.#isAllAddresses || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
     if (possible.has('boolean')) return { type: 'boolean' }
     if (this.#hasDigits && (possible.has('point') || possible.has('comma'))) {
       // Where the two differ, one of them has a fraction.
@@ -114,8 +127,8 @@ export class TableStudy {
   add(fields: readonly string[], line: number): void {
     for (let i = 0; i < this.#columns.length; i++) this.#columns[i]!.add(fields[i] ?? '', line)
   }
-  get found(): readonly FoundColumn[] {
-    return this.#columns.map((column) => column.found)
+  found({ decimal }: Partial<Conventions>): readonly FoundColumn[] {
+    return this.#columns.map((column) => column.found(decimal))
   }
 
   /** Throws for what can mean two things, and says how to tell. */
@@ -128,15 +141,16 @@ export class TableStudy {
   }
 
   #settle<T extends string>(one: Kind, other: Kind, first: T, second: T, usual: T | undefined): T {
-    const sure = (kind: Kind, not: Kind): boolean =>
-      this.#columns.some(({ possible, cells }) => cells > 0 && possible.has(kind) && !possible.has(not))
-    const [isFirst, isSecond] = [sure(one, other), sure(other, one)]
-    if (isFirst !== isSecond) return isFirst ? first : second
+    const isFirst = this.#columns.some((column) => column.isOnly(one, other))
+    const isSecond = this.#columns.some((column) => column.isOnly(other, one))
+    const likely = isFirst === isSecond ? usual : isFirst ? first : second
+    // Between commas, another column's "1,2" may be a list: that does not make a thousand of 1.250.
+    const isUnusual = usual !== undefined && likely !== usual
     const doubtful = this.#columns
       .filter(({ possible }) => possible.has(one) && possible.has(other))
       .map((column) => (one === 'point' ? column.doubtful.number : column.doubtful.date))
-      .find((cell) => cell !== undefined)
-    if (doubtful === undefined || usual !== undefined) return usual ?? first
+      .find((cell) => cell !== undefined && (likely === undefined || (isUnusual && cell.text.includes('.'))))
+    if (doubtful === undefined) return likely ?? first
     throw new DoubtError(one === 'point' ? 'decimal' : 'days', doubtful)
   }
 }

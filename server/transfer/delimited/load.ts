@@ -98,7 +98,7 @@ export async function understand(
     encoding,
     layout,
     conventions: study.conventions(layout.separator, told),
-    columns: study.found.map((column, i) => ({ ...column, name: names[i]! })),
+    columns: study.found(told).map((column, i) => ({ ...column, name: names[i]! })),
     rows,
     first,
     keepsBlanks,
