@@ -19,7 +19,7 @@ import type {
 } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../../catalog/descriptors/named-objects.ts'
-import { formatType, functionSignature, namespaceNamed, quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
+import { formatType, namespaceNamed, quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
 import type { Change, Editor } from '../../catalog/store/editor.ts'
 import type { ObjectAddress } from '../../catalog/system-tables/virtual-depend.ts'
 import type { Backend } from '../../session/backend.ts'
@@ -198,8 +198,8 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
   }
   const typeOf = (type: Oid): string => {
     const gone = fates.find((fate) => fate.kind === 'type' && fate.oid === type)?.old as TypeRow | undefined
-    if (gone !== undefined) return quoteQualified(schemaOf(gone.namespace), gone.name)
-    return formatType({ catalog: editor, searchPath: [] }, type)
+    if (gone === undefined) return formatType({ catalog: editor, searchPath: [] }, type, undefined, true)
+    return gone.isArray ? `${typeOf(gone.element)}[]` : quoteQualified(schemaOf(gone.namespace), gone.name)
   }
   const dropped: DroppedObject[] = []
   const add = (
@@ -252,8 +252,7 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
       add(CLASS.type, object, 'type', schema, name, shown)
     } else if (kind === 'function') {
       const fn = old as FunctionRow
-      const scope = { catalog: editor, searchPath: [] }
-      const signature = functionSignature(scope, fn, true)
+      const signature = `${quoteQualified(schemaOf(fn.namespace), fn.name)}(${fn.argTypes.map(typeOf).join(',')})`
       const type = fn.kind === 'p' ? 'procedure' : fn.kind === 'a' ? 'aggregate' : 'function'
       add(CLASS.function, object, type, schemaOf(fn.namespace), null, signature)
     } else if (kind === 'namespace') {

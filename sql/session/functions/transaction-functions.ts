@@ -24,7 +24,7 @@ function transactionId(session: Backend): Int64 {
 }
 export const isNumbered = (txn: Txn): boolean => txn.hasWrites || numbered.has(txn)
 
-function assignedId(session: Backend): Value {
+function assignedId(session: Backend): number | null {
   const { txn } = session.transaction
   return txn !== undefined && isNumbered(txn) ? txn.id : null
 }
@@ -82,7 +82,7 @@ export const TRANSACTION_FUNCTIONS: FunctionTable = {
   pg_current_snapshot: ofSession(currentSnapshot),
   pg_xact_status: ofSession(outcome),
   xid_age: ofSession((session, id: number) =>
-    id < FIRST_NORMAL ? AGE_MAX : id === FROZEN ? 0 : (session.server.kv.lastTxnId - id) | 0,
+    id < FIRST_NORMAL ? AGE_MAX : id === FROZEN ? 0 : ((assignedId(session) ?? session.server.kv.lastTxnId) - id) | 0,
   ),
   // There are no multixacts: the next one is the first.
   mxid_age: ofSession((_, id: number) => (id === 0 ? AGE_MAX : (1 - id) | 0)),

@@ -63,3 +63,11 @@ truncate counted;
 insert into counted values ('e') returning ctid;
 create table copied as select * from generate_series(1, 2) n;
 select ctid, n from copied;
+-- Rows that the transaction has written itself have no age.
+create table aged (a int);
+insert into aged values (1);
+begin;
+insert into aged values (2);
+select a, age(xmin) = 0 as own from aged order by a;
+commit;
+select a, age(xmin) = 0 as own from aged order by a;
