@@ -8,7 +8,7 @@ import { Pause, type Steps } from '../executor/operator.ts'
 import { parse } from '../parser/parser.ts'
 import type { Query } from '../plan/query.ts'
 import { startSlice } from '../session/scheduler.ts'
-import { bindContext, planQuery } from '../session/statement.ts'
+import { bindContext, type PreparedQuery, planQuery, type Statement } from '../session/statement.ts'
 import { sqlError } from '../types/error.ts'
 import type { Row } from '../types/value.ts'
 import type { Ddl } from './context.ts'
@@ -74,6 +74,18 @@ async function paused({ session }: Ddl, pause: Pause): Promise<void> {
   await session.waits.pause(pause)
   session.checkInterrupts()
   startSlice()
+}
+
+/** Runs what fills a table of CREATE … AS or a materialized view, and gives the count of its rows. */
+export async function runFill(
+  { session, call }: Ddl,
+  statement: Statement,
+  prepared: PreparedQuery,
+  parameters: Row = [],
+): Promise<number> {
+  const tag = await (call.measured?.(statement, prepared, parameters) ??
+    session.runner.runQuery(statement, prepared, parameters, call.sink, false))
+  return Number(tag.slice(tag.lastIndexOf(' ') + 1))
 }
 
 /** The first row, if there is one. */

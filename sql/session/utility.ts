@@ -6,7 +6,7 @@ import type { Node } from '@pgsql/types'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import type { Field, MaybePromise, Sink } from './session.ts'
-import type { Statement } from './statement.ts'
+import type { PreparedQuery, Statement } from './statement.ts'
 
 export interface UtilityCall {
   /** Of the extended protocol: for EXPLAIN, EXECUTE, DECLARE and CREATE TABLE AS over a query with $n. */
@@ -20,6 +20,8 @@ export interface UtilityCall {
   readonly nested: boolean
   /** Earlier statements of its transaction have written. */
   readonly followsWrites?: boolean
+  /** Under EXPLAIN ANALYZE: runs the INSERT that fills a new table, and gives its tag. */
+  readonly measured?: (statement: Statement, insert: PreparedQuery, parameters: readonly Value[]) => Promise<string>
 }
 
 export interface Utility {

@@ -8,6 +8,7 @@ import { executeParameters } from '../../session/utilities/prepare.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Value } from '../../types/value.ts'
 import { current, type Ddl, defineDdl, update } from '../context.ts'
+import { runFill } from '../query.ts'
 import { changeType } from '../types/types.ts'
 import { createMaterialized } from '../views/materialized.ts'
 import { columnsFrom, settled } from '../views/views.ts'
@@ -130,6 +131,5 @@ async function fill(ddl: Ddl, table: RelationRow, content: Statement, parameters
       ? session.catalog.type(type).input(value, -1, session.context)
       : value
   })
-  const tag = await session.runner.runQuery(statement, prepared, given, ddl.call.sink, false)
-  return Number(tag.slice(tag.lastIndexOf(' ') + 1))
+  return await runFill(ddl, statement, prepared, given)
 }

@@ -28,7 +28,7 @@ import {
   shownName,
   update,
 } from '../context.ts'
-import { firstRow, fullName, ownQuery } from '../query.ts'
+import { firstRow, fullName, ownQuery, runFill } from '../query.ts'
 import { optionList } from '../tables/options.ts'
 import { fillIndex, refuseOlderReaders, replaceStorage } from '../tables/storage.ts'
 import { newRelation, putTable } from '../tables/table-create.ts'
@@ -238,10 +238,7 @@ function insertion(table: RelationRow, query: Query): Query {
 }
 
 /** Answers how many rows it has changed. */
-async function run(ddl: Ddl, prepared: PreparedQuery): Promise<number> {
-  const tag = await ddl.session.runner.runQuery(ddl.statement, prepared, [], ddl.call.sink, false)
-  return Number(tag.slice(tag.lastIndexOf(' ') + 1))
-}
+const run = (ddl: Ddl, prepared: PreparedQuery): Promise<number> => runFill(ddl, ddl.statement, prepared)
 
 const hasParameter = (tree: unknown): boolean =>
   typeof tree === 'object' &&

@@ -49,7 +49,14 @@ const HERE: ReadonlySet<string> = new Set([
   'LoadStmt',
 ])
 const DEPENDS: ReadonlySet<string> = new Set(['SelectStmt', 'ExplainStmt', 'DeclareCursorStmt', 'CopyStmt'])
-const WRITES: ReadonlySet<string> = new Set(['InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt', 'intoClause'])
+const WRITES: ReadonlySet<string> = new Set([
+  'InsertStmt',
+  'UpdateStmt',
+  'DeleteStmt',
+  'MergeStmt',
+  'CreateTableAsStmt',
+  'intoClause',
+])
 const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
 const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
 

@@ -5,7 +5,8 @@ import { type BufferUse, type Instrument, Instruments, type TriggerCalls, usedSi
 import { effortText } from '../../executor/vector/vector-effort.ts'
 import { explainTree } from '../../planner/explain/explain.ts'
 import { explainText, explainTreeAs, noPlanAs, type TreeFormat } from '../../planner/explain/explain-format.ts'
-import { notSupported, sqlError } from '../../types/error.ts'
+import type { ExplainNode } from '../../planner/explain/explain-node.ts'
+import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
@@ -15,7 +16,7 @@ import type { Field } from '../session.ts'
 import { allSettings } from '../settings/definitions.ts'
 import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } from '../statement.ts'
 import { shownPlan } from '../threads/parallel.ts'
-import { define, type UtilityCall } from '../utility.ts'
+import { define, type UtilityCall, utilityFor } from '../utility.ts'
 import { executeParameters, preparedStatement } from './prepare.ts'
 import { innerQuery, lockTables, rowSink } from './query.ts'
 
@@ -95,8 +96,6 @@ interface Explained {
   readonly prepared: PreparedQuery
   readonly parameters: readonly Value[]
   readonly statement: Statement
-  /** CREATE TABLE AS under ANALYZE really makes the table: its own utility does. */
-  readonly creates: boolean
 }
 
 /** The query behind what is explained; undefined: a utility statement without a plan. */
@@ -112,15 +111,12 @@ function planned(
     if (!inner.isQuery) return undefined
     const prepared = session.extended.preparedQuery(node.ExecuteStmt.name!)
     const parameters = executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, call.parameters)
-    return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner, creates: false }
+    return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner }
   }
   if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
-  if ('CreateTableAsStmt' in node) {
-    const inner = planned(session, node.CreateTableAsStmt.query!, statement, call, isRun)
-    return inner && { ...inner, creates: true }
-  }
+  if ('CreateTableAsStmt' in node) return planned(session, node.CreateTableAsStmt.query!, statement, call, isRun)
   if (!isQueryNode(node)) return undefined
-  return { ...innerQuery(session, statement, node, call.parameters, !isRun), statement, creates: false }
+  return { ...innerQuery(session, statement, node, call.parameters, !isRun), statement }
 }
 
 const BLOCK_BYTES = 8192
@@ -136,7 +132,8 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   })
   const before = buffers()
   const from = performance.now()
-  const explained = planned(session, selectInto(node.query!), statement, call, options.analyze)
+  const inner = selectInto(node.query!)
+  const explained = planned(session, inner, statement, call, options.analyze)
   const planningMs = performance.now() - from
   const planningBuffers = options.buffers ? usedSince(before, buffers()) : undefined
   const answer = (lines: readonly string[]): string => {
@@ -151,15 +148,22 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   let { prepared } = explained
   const instruments = new Instruments(options.buffers ? buffers : undefined)
   let executionMs: number | undefined
+  let insert: PreparedQuery | undefined
   if (options.analyze) {
     const started = performance.now()
-    if (explained.creates) throw notSupported('EXPLAIN ANALYZE of CREATE TABLE AS')
-    prepared = await analyze(session, explained, instruments, call)
+    if ('CreateTableAsStmt' in inner)
+      insert = await analyzeCreation(
+        session,
+        { ...statement, node: inner, tag: 'CreateTableAsStmt' },
+        instruments,
+        call,
+      )
+    else prepared = (await analyze(session, explained, instruments, call)).prepared
     executionMs = performance.now() - started
   } else lockTables(session, prepared, explained.parameters)
-  const tree = explainTree(
+  const whole = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
-    shownPlan(session, prepared, options.analyze ? instruments : undefined),
+    shownPlan(session, insert ?? prepared, options.analyze ? instruments : undefined),
     prepared.query,
     {
       verbose: options.verbose,
@@ -174,6 +178,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
       searchEffort: (plan) => effortText(plan, session.catalog, session.server.vectors, session.settings.vector),
     },
   )
+  const tree = insert === undefined ? whole : withoutInsert(whole)
   const summary = {
     planningMs: options.summary ? planningMs : undefined,
     planningBuffers,
@@ -203,17 +208,41 @@ async function analyze(
   { prepared, parameters, statement }: Explained,
   instruments: Instruments,
   call: UtilityCall,
-): Promise<PreparedQuery> {
+): Promise<{ readonly prepared: PreparedQuery; readonly tag: string }> {
   const portal: Portal = {
     ...newPortal('', { ...statement, prepared: undefined }, parameters, [], prepared),
     instruments,
   }
-  await session.runner.runPortal(
+  const tag = await session.runner.runPortal(
     portal,
     0,
     rowSink(call.sink, () => {}),
   )
-  return portal.prepared!
+  return { prepared: portal.prepared!, tag: tag! }
+}
+
+/** Makes the table or materialized view. Gives the INSERT that has filled it, if one has. */
+async function analyzeCreation(
+  session: Backend,
+  creation: Statement,
+  instruments: Instruments,
+  call: UtilityCall,
+): Promise<PreparedQuery | undefined> {
+  let insert: PreparedQuery | undefined
+  const measured: UtilityCall['measured'] = async (statement, prepared, parameters) => {
+    const run = await analyze(session, { statement, prepared, parameters }, instruments, call)
+    insert = run.prepared
+    return run.tag
+  }
+  await utilityFor(creation.tag)!.run(session, creation, { ...call, measured })
+  return insert
+}
+
+/** PostgreSQL shows the query's plan alone. */
+function withoutInsert({ children }: ExplainNode): ExplainNode {
+  const query = children.find(({ subplanName }) => subplanName === undefined)!
+  const subplans = children.filter((child) => child !== query)
+  return { ...query, relationship: undefined, children: [...subplans, ...query.children] }
 }
 
 /** What changes plans, where it is not as PostgreSQL is installed (its GUC_EXPLAIN parameters). */

@@ -1,0 +1,27 @@
+-- EXPLAIN ANALYZE really makes a table or a materialized view, and shows the query's plan.
+create table t (a int, b text);
+insert into t select i, 'b' || i from generate_series(1, 10) i;
+explain (analyze, costs off, timing off, summary off) create table u as select a from t where a > 3;
+select count(*) from u;
+explain (analyze, costs off, timing off, summary off) select b into temp v from t where a = 1;
+table v;
+explain (analyze, costs off, timing off, summary off) create materialized view m as select count(*) from t;
+table m;
+refresh materialized view m;
+explain (analyze, costs off, timing off, summary off) create table empty as select a from t with no data;
+table empty;
+prepare p(int) as select a from t where a < $1;
+do $$ begin execute 'explain analyze create table w (n) as execute p(3)'; end $$;
+table w;
+explain (analyze, costs off, timing off, summary off) create table x as with c as materialized (select a from t) select * from c;
+select count(*) from x;
+explain (analyze, costs off, timing off, summary off) create table one as select 1 as n;
+table one;
+explain analyze create table u as select 1;
+explain analyze create table failed as select 1 / (a - 5) from t;
+select to_regclass('failed');
+begin;
+do $$ begin execute 'explain (analyze, format json, verbose) create table undone as select $1 + a from t' using 5; end $$;
+select max("?column?") from undone;
+rollback;
+select to_regclass('undone');
