@@ -3,7 +3,7 @@
  * places ranges and knows no catalog. An index has its table's options, and a partition those of its parents that it does not set.
  */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { KeySpan } from '../../storage/keys/map.ts'
+import { type KeySpan, TABLES } from '../../storage/keys/map.ts'
 import { relationSpan } from '../access/keys.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
@@ -15,7 +15,7 @@ import type { Counters } from '../executor/counters.ts'
 import { roundHalfEven } from '../types/number/int.ts'
 
 export interface TableExtent extends KeySpan {
-  /** Undefined: a database's large objects. */
+  /** Undefined: a database's large objects, or room for new tables. */
   readonly name: string | undefined
   readonly wish: {
     readonly replicas: number
@@ -33,11 +33,24 @@ export function extentsOf(
   countersOf: (database: Oid) => Counters,
   replicas: number,
 ): readonly TableExtent[] {
+  const unnamed = (span: KeySpan): TableExtent => ({
+    ...span,
+    name: undefined,
+    wish: wishOf([], false, replicas),
+    scans: () => 0,
+  })
   const extents = [...catalogs.catalog(NO_DATABASE).databases()].flatMap(({ oid }) => [
-    { ...objectsSpan(oid), name: undefined, wish: wishOf([], false, replicas), scans: () => 0 },
+    unnamed(objectsSpan(oid)),
     ...extentsIn(catalogs.catalog(oid), countersOf(oid), replicas),
   ])
-  return extents.sort((a, b) => (a.from < b.from ? -1 : 1))
+  extents.sort((a, b) => (a.from < b.from ? -1 : 1))
+  // What is made or written anew comes to lie behind the last table, and must not begin with that one's fewer copies.
+  const hasFewer = (extent: TableExtent | undefined): boolean => extent !== undefined && extent.wish.replicas < replicas
+  return extents.flatMap((extent, place) => {
+    const next = extents[place + 1]
+    const room = { from: extent.to, to: next?.from ?? TABLES.to }
+    return hasFewer(extent) && !hasFewer(next) && room.from < room.to ? [extent, unnamed(room)] : [extent]
+  })
 }
 
 function extentsIn(catalog: CatalogView, counters: Counters, replicas: number): readonly TableExtent[] {

@@ -88,6 +88,19 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     await untilTrue(`${AT_REST} and ${copies(3)}`)
   })
 
+  test('gives what is made or written anew all its copies at once, beside a table that has one', async () => {
+    const copies = (table: string) => `(select min(cardinality(members)) from alopex_ranges('${table}'))`
+    await sql('create table orders (id int primary key, total int); insert into orders values (1, 1)')
+    await sql('create table scratch (id int primary key) with (alopex.replicas = 1)')
+    await untilTrue(`${AT_REST} and ${copies('scratch')} = 1`)
+    await sql('alter system set alopex.balance = off')
+    await sql('alter table orders alter total type bigint; create table later (id int primary key)')
+    expect(await sql(`select ${copies('orders')}, ${copies('later')}`)).toEqual([[3, 3]])
+    await sql('alter system set alopex.balance = on')
+    await sql('drop table orders, scratch, later')
+    await untilTrue(AT_REST)
+  })
+
   test('gives a range that was moved by hand the copies that its table asks for later', async () => {
     const copies = (count: number) => `(select bool_and(cardinality(members) = ${count}) from alopex_ranges('lone'))`
     await sql('create table lone (id int primary key) with (alopex.replicas = 1); insert into lone values (1)')

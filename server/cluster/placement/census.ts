@@ -219,7 +219,7 @@ export class Census {
         hasBorder: border !== undefined,
         canBeHalved: now >= known.wholeUntil,
         // One that lies in no table is what a dropped one has left.
-        isCutByHand: isAutomatic !== true && extents[0] !== undefined && extents[0].from <= from,
+        isCutByHand: isAutomatic !== true && extents[0]?.name !== undefined && extents[0].from <= from,
       }
     })
     return { nodes, ranges, coordinator: roster.self, isBalancing, limits, replicas: usual }
