@@ -18,6 +18,7 @@ import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/change
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/import.ts'
 import { withoutKnownSupports } from '../../server/transfer/supports.ts'
+import { otherGenerated, otherOrder, withReason } from './computed.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
   difference,
@@ -182,14 +183,20 @@ export class Migration {
     for (const table of definitions.tables) {
       const gap = isLive ? this.source.gapIn(table) : undefined
       if (gap !== undefined) say(`${nameOf(table)} ${gap}. The switch copies it again if it differs`)
-      rows += await copyTable(this.#from, this.#to, table)
+      rows += await copyTable(this.#from, this.#to, table).catch((error: unknown) => {
+        throw withReason(error, table)
+      })
     }
     say(`copied ${counted(definitions.tables.length, 'table')}, ${counted(rows, 'row')}`)
+    const generated = await otherGenerated(this.#from, this.#to, definitions.tables)
+    if (generated !== undefined) say(generated)
   }
 
   async tellLeftBehind(): Promise<void> {
     const left = await leftByMigration(this.#from)
     if (left.length > 0) this.#route.say(`not carried over: ${left.join(', ')}`)
+    const order = await otherOrder(this.#from, this.#to)
+    if (order !== undefined) this.#route.say(order)
   }
 
   /** Ends the target's open transaction. */

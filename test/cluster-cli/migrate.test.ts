@@ -195,6 +195,33 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'gaps', 'table t; table m')).toBe('2\n2\n')
   })
 
+  test('what the target computes otherwise is named', { timeout: LIMIT_MS }, async () => {
+    await run(source, 'postgres', "create database german template template0 locale_provider icu icu_locale 'de'")
+    await run(
+      source,
+      'german',
+      `create function rate() returns int immutable language sql as 'select 2';
+      create table stale (id int primary key, total int generated always as (id * public.rate()) stored);
+      create table same (id int primary key, twice int generated always as (2 * id) stored);
+      insert into stale values (1); insert into same values (1);
+      create or replace function rate() returns int immutable language sql as 'select 3'`,
+    )
+    const { code, said } = await migrate('german').ended
+    expect(code).toBe(0)
+    expect(said).toMatch(/differ from the source's in "?public"?\."?stale"?: /)
+    expect(said).toContain("beforehand with TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'de'")
+
+    await make(
+      'hashed',
+      `create type letter as enum (${[...'abcdefghijklmnopqrstuvwxyz'].map((letter) => `'${letter}'`)});
+      create table h (k letter) partition by hash (k);
+      create table h0 partition of h for values with (modulus 2, remainder 0);
+      create table h1 partition of h for values with (modulus 2, remainder 1);
+      insert into h select unnest(enum_range(null::letter))`,
+    )
+    expect((await migrate('hashed').ended).said).toContain(kind === 'postgres' ? 'hashes of enums' : '26 rows')
+  })
+
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
     await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
