@@ -27,7 +27,7 @@ import { ArrayTest, arraySite } from './any-array.ts'
 import { type DomainRules, domainRules, obey } from './domain.ts'
 import { evaluate, unplanned } from './evaluate.ts'
 import { fieldTypes } from './field-types.ts'
-import { bindCall, bindNullSafe, type CallSite, callSite, notImplemented, siteOfCall } from './functions.ts'
+import { bindCall, bindNullSafe, type CallSite, callSite, isBuiltIn, notImplemented, siteOfCall } from './functions.ts'
 import { declareRow } from './row-source.ts'
 import * as runtime from './runtime.ts'
 import { sqlValue } from './sql-value.ts'
@@ -117,6 +117,8 @@ export class CodeWriter {
   readonly #helpers = new Map<string, string>()
   readonly #once = new Map<string, string>()
   #caseTest: string[] = []
+  readonly #notGiven = new Set<Expression>()
+  #isInGiven = false
   #next = 0
 
   constructor(env: ExpressionEnv, options: GenerateOptions = {}) {
@@ -140,6 +142,35 @@ export class CodeWriter {
 
   /** Writes statements that compute the expression; returns the variable (or null, true, false) that holds it. */
   value(e: Expression): string {
+    if (this.#isInGiven || (e.kind !== 'call' && e.kind !== 'array') || !this.#isGiven(e)) return this.#computed(e)
+    // `lower($1)` is computed for the first row that asks for it.
+    const kept = this.fresh('g')
+    this.#setup.push(`let ${kept}`)
+    this.#isInGiven = true
+    this.block(`if (${kept} === undefined)`, () => {
+      const result = this.#computed(e)
+      this.lines.push(`${kept} = ${result}`)
+    })
+    this.#isInGiven = false
+    return this.#let(kept)
+  }
+
+  /** Whether it follows from parameters and constants alone. */
+  #isGiven(e: Expression): boolean {
+    if (e.kind === 'const' || e.kind === 'param') return true
+    if (this.#notGiven.has(e)) return false
+    const { catalog } = this.#env
+    let parts: readonly Expression[] | undefined
+    if (e.kind === 'array') parts = e.elements
+    else if (e.kind === 'relabel' && domainRules(catalog, e.type) === undefined) parts = [e.arg]
+    else if (e.kind === 'call' && isBuiltIn(e.function) && catalog.function(e.function)?.volatility === 'i')
+      parts = e.args
+    if (parts?.every((part) => this.#isGiven(part))) return true
+    this.#notGiven.add(e)
+    return false
+  }
+
+  #computed(e: Expression): string {
     switch (e.kind) {
       case 'const':
         return this.#constant(e.value)
