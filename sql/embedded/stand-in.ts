@@ -36,9 +36,9 @@ import { type Execution, type Operator, Pause } from '../executor/operator.ts'
 import { compilePoint } from '../executor/scan/scan.ts'
 import type { Expression } from '../plan/expression.ts'
 import { microsAt } from '../session/call-context.ts'
+import { fixedText, shapeOf, valuesAt } from '../session/lifting/shape.ts'
 import { type LocksFor, partitionLocks } from '../session/partition-locks.ts'
 import type { Field, Format } from '../session/session.ts'
-import { fixedText, shapeOf, valuesAt } from '../session/shape.ts'
 import { setDeadline } from '../types/deadline.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -290,16 +290,19 @@ export class StandIn implements Asker {
     this.#newText = sql
     const shape = shapeOf(sql)
     let known = shape && this.#shapes.get(shape.key)
-    const statement =
-      (known ? known.variants.get(fixedText(known.offer.places!, shape!)) : this.#queries.get(sql)) ??
-      this.#borrow({ by: 'query', sql }, shape?.key ?? sql)
+    const kept = known?.variants.get(fixedText(known.offer.places!, shape!))
+    const statement = kept ?? this.#queries.get(sql) ?? this.#borrow({ by: 'query', sql }, shape?.key ?? sql)
     const { offer, types } = statement
     if (offer.places === undefined) {
       this.#queries.set(sql, statement)
       return { statement, parameters: [] }
     }
-    if (known === undefined) this.#shapes.set(shape!.key, (known = { offer, variants: new Map() }))
-    known.variants.set(fixedText(offer.places, shape!), statement)
+    if (kept === undefined) {
+      // More literals may have been seen to vary since.
+      if (known?.offer.places!.fixed.join() !== offer.places.fixed.join())
+        this.#shapes.set(shape!.key, (known = { offer, variants: new Map() }))
+      known.variants.set(fixedText(offer.places, shape!), statement)
+    }
     const parameters = valuesAt(offer.places.lifted, shape!).map((value, i) =>
       typeof value === 'string' ? types[i]!.input(value, -1, this.context) : value,
     )

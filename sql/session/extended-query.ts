@@ -92,7 +92,12 @@ export class ExtendedQuery implements NamedQueries {
         }
         const statement = makeStatement(node, sql, sql, parameterTypes)
         cache.keepExtended(sql, parameterTypes, statement)
+        const untagged = statement.isQuery ? withoutTag(sql) : undefined
+        if (untagged === undefined) return keep(statement)
+        const earlier = cache.extended(untagged, parameterTypes)?.prepared
+        statement.prepared = earlier
         keep(statement)
+        if (statement.prepared !== earlier) cache.keepExtended(untagged, parameterTypes, { ...statement })
       }
       const parsed = parseQuery(sql)
       return parsed instanceof Promise ? this.#session.waits.interruptible(parsed, undefined).then(make) : make(parsed)
@@ -413,4 +418,14 @@ function innermost(node: Node): Node {
   if ('ExplainStmt' in node) return innermost(selectInto(node.ExplainStmt.query!))
   if ('DeclareCursorStmt' in node) return node.DeclareCursorStmt.query!
   return 'CreateTableAsStmt' in node ? node.CreateTableAsStmt.query! : node
+}
+
+/**
+ * Tracing ends each text with a comment of its own. Gives the key of the plan that all of them share, which is no client's text.
+ * Where the sign begins no comment, it stands in quotes, and only a second comment could end the text so.
+ */
+function withoutTag(sql: string): string | undefined {
+  const at = sql.lastIndexOf('/*')
+  const tag = at < 0 ? '' : sql.slice(at)
+  return /^\/\*[^*\n\r]*\*\/;?$/.test(tag) && !tag.includes('--') ? `${sql.slice(0, at)}\0` : undefined
 }

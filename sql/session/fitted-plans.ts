@@ -7,14 +7,14 @@
  *
  * So `ts > $1` goes through the index for a handful of rows and not for half the table. Without statistics there is one variant.
  */
-import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog } from '../catalog/catalog.ts'
 import { expressionsOf } from '../executor/plan-walk.ts'
 import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan, PlannedStatement } from '../plan/plan.ts'
 import type { Query, Relation } from '../plan/query.ts'
-import { forEachChild, some, stripRelabel } from '../plan/walk.ts'
+import { forEachChild, nodesOf, sameExpression, some, stripRelabel } from '../plan/walk.ts'
+import { conjuncts } from '../planner/conditions.ts'
 import { createEstimator } from '../planner/estimate.ts'
 import { costOf } from '../planner/exchange/wide-values.ts'
 import type { TableSizes } from '../planner/level.ts'
@@ -71,16 +71,18 @@ const TRIES = 5
 const PAUSE_MAX = 256
 const PATTERNS_MAX = 64
 
-function nodesOf(plan: Plan, into: Plan[] = []): Plan[] {
+export function planNodesOf(plan: Plan, into: Plan[] = []): Plan[] {
   into.push(plan)
   for (const e of expressionsOf(plan))
     some(e, (node) => {
-      if (node.kind === 'subplan') nodesOf(node.plan, into)
+      if (node.kind === 'subplan') planNodesOf(node.plan, into)
       return false
     })
-  for (const input of inputsOf(plan)) nodesOf(input, into)
+  for (const input of inputsOf(plan)) planNodesOf(input, into)
   return into
 }
+
+const isLongScan = (node: Plan): boolean => node.kind.endsWith('-scan') && costOf(node) >= SCAN_COST_MIN
 
 /** What is read, through which index and by how much of it, in which order. */
 const wayOf = (nodes: readonly Plan[]): string =>
@@ -121,9 +123,8 @@ export class Fitting {
 
   /** undefined: it is quick as it is. */
   static of({ plan }: PlannedStatement): Fitting | undefined {
-    const nodes = nodesOf(plan)
-    const isLong = nodes.some((node) => node.kind.endsWith('-scan') && costOf(node) >= SCAN_COST_MIN)
-    return isLong ? new Fitting(wayOf(nodes)) : undefined
+    const nodes = planNodesOf(plan)
+    return nodes.some(isLongScan) ? new Fitting(wayOf(nodes)) : undefined
   }
 
   /** undefined: the general plan is to run. `mode` gives plan_cache_mode. */
@@ -137,19 +138,25 @@ export class Fitting {
     const wanted = mode()
     if (wanted === 'force_generic_plan' || (wanted === 'auto' && tries.pause-- > 0)) return undefined
     const planned = plan()
-    const isOther = wayOf(nodesOf(planned.plan)) !== this.#way
+    const isOther = wayOf(planNodesOf(planned.plan)) !== this.#way
     tries.vain = isOther ? 0 : tries.vain + 1
     tries.pause = tries.vain < TRIES ? 0 : Math.min(PAUSE_MAX, 2 ** tries.vain)
     return isOther ? planned : undefined
   }
 }
 
-/** Conditions with constants may match a partial index; with parameters they cannot. */
-export const hasPartialIndex = (catalog: Catalog, tables: Iterable<Oid>): boolean => {
-  for (const table of tables)
-    for (const index of catalog.relation(table)?.indexes ?? [])
-      if (catalog.relation(index)?.index?.predicate !== undefined) return true
-  return false
+/** Whether no values could make the plan a long one. A long scan under a LIMIT ends soon, unless they reject most rows. */
+export function isShortForAll({ plan }: PlannedStatement): boolean {
+  const nodes = planNodesOf(plan)
+  if (!nodes.some(isLongScan)) return plan.estimate.totalCost < LONG_COST
+  const tests = nodes.flatMap((node) => (node.kind === 'index-scan' ? beyondBounds(node) : expressionsOf(node)))
+  return plan.estimate.totalCost < SCAN_COST_MIN && !tests.some((e) => some(e, ({ kind }) => kind === 'param'))
+}
+
+/** The filter, but for `(a, b) > ($1, $2)` where the scan begins at $1. */
+function beyondBounds({ filter, bounds }: Extract<Plan, { kind: 'index-scan' }>): Expression[] {
+  const isBound = (e: Expression | undefined) => nodesOf(bounds).some((node) => sameExpression(node, e))
+  return conjuncts(filter).filter((e) => e.kind !== 'row-compare' || !isBound(e.right[0]))
 }
 
 /** In the planner's units: some ten milliseconds. */

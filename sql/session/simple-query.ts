@@ -4,36 +4,18 @@
  */
 
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import { SqlError } from '../types/error.ts'
-import { OID } from '../types/oids.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
-import { hasPartialIndex, isLong } from './fitted-plans.ts'
-import { decline, type Lifted, readsLiteralByColumn } from './lift.ts'
+import type { Lifted } from './lifting/lift.ts'
+import { type Shape, shapeOf, TEXT_MAX } from './lifting/shape.ts'
+import { comesAgain, type Filled, filled } from './lifting/trial.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
-import { shapeOf, TEXT_MAX } from './shape.ts'
-import {
-  hasVectorIndex,
-  makeStatement,
-  type PreparedQuery,
-  prepareQuery,
-  type Statement,
-  variantFor,
-} from './statement.ts'
+import { makeStatement, prepareQuery, type Statement } from './statement.ts'
 
 /** Statements that end the implicit transaction wherever they stand in the string. */
 const IMPLICIT_END = new Set(['TransactionStmt'])
 const SEEN_MAX = 64
-
-/** A statement and the values of its lifted literals; undefined: it has to run as it was written. */
-interface Read {
-  readonly statement: Statement
-  readonly parameters: readonly Value[] | undefined
-}
-
-/** At its own place, when the statement runs as it was written. Class 57 is an order to stop, which is heard only once. */
-const comesAgain = (error: unknown): boolean => error instanceof SqlError && !error.code.startsWith('57')
 
 export class SimpleQuery {
   readonly #session: Backend
@@ -56,13 +38,13 @@ export class SimpleQuery {
       // A thread that has borrowed the connection would take the literals of a known shape for standard ones.
       const shape = this.#session.settings.live.standardStrings ? shapeOf(sql) : undefined
       const lifted = shape === undefined ? undefined : cache.shapes.find(shape)
-      if (lifted !== undefined) return this.#runLifted(lifted, sql, sink)
+      if (lifted !== undefined) return this.#runLifted(lifted, shape!, sql, sink)
       const known = cache.simple.get(sql)
       if (known !== undefined) return this.#only(known, sink)
       const parsed = parseQuery(sql)
       if (shape !== undefined && !(parsed instanceof Promise) && parsed.length === 1) {
         const made = cache.shapes.lift(shape, parsed[0]!.node, sql, this.#session.catalog.version)
-        if (made !== undefined) return this.#runLifted(made, sql, sink)
+        if (made !== undefined) return this.#runLifted(made, shape, sql, sink)
       }
       return parsed instanceof Promise
         ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
@@ -106,15 +88,15 @@ export class SimpleQuery {
     this.#session.checkFailed(written)
     this.#session.ensureTransaction(written.tag)
     transaction.refreshCatalog()
-    const run = (read: Read | undefined): MaybePromise<void> =>
-      read?.parameters === undefined
+    const run = (read: Filled | undefined): MaybePromise<void> =>
+      read === undefined
         ? this.#runSimple(written, sink, isLast)
         : this.#runSimpleWith(read.statement, read.parameters, sink, isLast)
     const read = runner.restartable(() => this.#readKept(written.text))
     return read instanceof Promise ? read.then(run) : run(read)
   }
 
-  #readKept(text: string): Read | undefined {
+  #readKept(text: string): Filled | undefined {
     const { cache } = this.#session.path()
     const shape = shapeOf(text)
     let lifted = shape && cache.shapes.find(shape)
@@ -123,7 +105,7 @@ export class SimpleQuery {
       const node = this.#parsedIfSeen(shape.key, text)
       lifted = node && cache.shapes.lift(shape, node, text, this.#session.catalog.version)
     }
-    if (lifted !== undefined) return this.#readLifted(lifted)
+    if (lifted !== undefined) return filled(this.#session, lifted, shape!)
     if (statement === undefined) {
       const node = this.#parsedIfSeen(text, text)
       if (node === undefined) return undefined
@@ -152,39 +134,18 @@ export class SimpleQuery {
   }
 
   /** A statement whose literals became parameters. A literal that cannot be read fails as it stands in the text. */
-  #runLifted(lifted: Lifted, sql: string, sink: Sink): MaybePromise<void> {
+  #runLifted(lifted: Lifted, shape: Shape, sql: string, sink: Sink): MaybePromise<void> {
     this.#session.severalStatements = false
     this.#session.checkFailed(lifted.statement)
     this.#session.ensureTransaction(lifted.statement.tag)
-    const read = this.#session.runner.restartable(() => this.#readLifted(lifted))
+    const read = this.#session.runner.restartable(() => filled(this.#session, lifted, shape))
     return read instanceof Promise
       ? read.then((ready) => this.#runRead(ready, sql, sink))
       : this.#runRead(read, sql, sink)
   }
 
-  #readLifted(lifted: Lifted): Read {
-    let { statement } = lifted
-    let parameters: Value[] | undefined
-    try {
-      const prepared = prepareQuery(this.#session, statement, true)
-      if (lifted.places.isSearch) {
-        if (this.#isExactSearch(prepared)) parameters = this.#literalValues(prepared, lifted.values)
-        else decline(lifted, this.#session.catalog.version)
-      } else if (readsLiteralByColumn(prepared)) {
-        decline(lifted, this.#session.catalog.version)
-      } else if (!hasPartialIndex(this.#session.catalog, prepared.relationsUsed)) {
-        parameters = this.#literalValues(prepared, lifted.values)
-        statement = variantFor(this.#session, statement, prepared, parameters)
-        if (isLong(statement.prepared ?? prepared)) parameters = undefined
-      }
-    } catch (error) {
-      if (!comesAgain(error)) throw error
-    }
-    return { statement, parameters }
-  }
-
-  #runRead({ statement, parameters }: Read, sql: string, sink: Sink): MaybePromise<void> {
-    if (parameters === undefined) {
+  #runRead(read: Filled | undefined, sql: string, sink: Sink): MaybePromise<void> {
+    if (read === undefined) {
       const known = this.#session.path().cache.simple.get(sql)
       if (known !== undefined) return this.#only(known, sink)
       const parsed = parseQuery(sql)
@@ -192,25 +153,7 @@ export class SimpleQuery {
         ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
         : this.#several(sql, parsed, sink)
     }
-    return this.#runSimpleWith(statement, parameters, sink, true)
-  }
-
-  /** Whether an index is to be used depends on the table's size of the moment, and for other types on the value. */
-  #isExactSearch({ parameterTypes: [type], planned }: PreparedQuery): boolean {
-    return (type === OID.vector || type === OID.halfvec) && !hasVectorIndex(this.#session.catalog, planned.reads)
-  }
-
-  #literalValues(prepared: PreparedQuery, values: readonly Value[]): Value[] {
-    const result: Value[] = []
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i]!
-      result.push(
-        typeof value === 'string'
-          ? this.#session.catalog.type(prepared.parameterTypes[i]!).input(value, -1, this.#session.context)
-          : value,
-      )
-    }
-    return result
+    return this.#runSimpleWith(read.statement, read.parameters, sink, true)
   }
 
   #only(statement: Statement, sink: Sink): MaybePromise<void> {

@@ -8,7 +8,7 @@
 import { LRUCache } from 'lru-cache'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
-import { ShapeCache } from './lift.ts'
+import { ShapeCache } from './lifting/lift.ts'
 import type { Statement } from './statement.ts'
 
 const CACHE_STATEMENTS = 2000

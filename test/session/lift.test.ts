@@ -1,21 +1,23 @@
 /**
  * A simple query with its literals lifted out answers as the same query with them in place: rows, columns, errors and
- * their positions. A comment at the end keeps a statement from being lifted and moves nothing.
+ * their positions. A nested comment at the end keeps a statement from being lifted and moves nothing.
  */
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseQuery } from '../../sql/parser/parser.ts'
-import { ShapeCache } from '../../sql/session/lift.ts'
-import type { Field, Session, Sink } from '../../sql/session/session.ts'
-import { shapeOf, TEXT_MAX } from '../../sql/session/shape.ts'
+import type { ClientSession } from '../../sql/session/client-session.ts'
+import { ShapeCache } from '../../sql/session/lifting/lift.ts'
+import { shapeOf } from '../../sql/session/lifting/shape.ts'
+import { filled } from '../../sql/session/lifting/trial.ts'
+import type { Field, Sink } from '../../sql/session/session.ts'
 import type { SqlError } from '../../sql/types/error.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let embedded: Embedded
-let session: Session
+let session: ClientSession
 beforeAll(async () => {
   embedded = await openEmbedded()
-  session = await embedded.session()
+  session = (await embedded.session()) as ClientSession
   for (const sql of [
     `create type mood as enum ('sad', 'ok', 'happy')`,
     `create table t (a int primary key, b bigint, s text, v varchar(5), n numeric(6,2), f float8, d date, ts timestamptz,
@@ -82,17 +84,35 @@ const rolledBack = async (sql: string): Promise<string> => {
 }
 const quiet = { commandComplete: () => {} } as unknown as Sink
 
+/** Nested, so that the text has no shape. */
+const AS_WRITTEN = ' /* /**/ */'
+
+/** Tells the cache that each of the text's literals has had other values. */
+async function seenToVary(sql: string): Promise<void> {
+  const shape = shapeOf(sql)
+  const [parsed] = await Promise.allSettled([(async () => await parseQuery(sql))()])
+  if (shape === undefined || parsed.status === 'rejected') return
+  const { cache } = session.path()
+  cache.simple.delete(sql)
+  if (cache.shapes.find(shape) !== undefined) return
+  for (const other of ['w', 'x', 'y', 'z']) {
+    const varied = { ...shape, values: shape.values.map(() => `other ${other}`) }
+    cache.shapes.lift(varied, parsed.value[0]!.node, sql, session.catalog.version)
+  }
+}
+
 async function same(sql: string): Promise<void> {
   const change = /^\s*(insert|update|delete|with)/i.test(sql)
   const ask = change ? rolledBack : answer
-  const plain = await ask(`${sql} /**/`)
-  expect(await ask(sql), sql).toBe(plain)
-  // Once more, from the cache.
-  expect(await ask(sql), sql).toBe(plain)
-  // Among others it is kept when it comes again, unless it is long.
-  const among = await ask(`select 'é'; ${sql} /*${' '.repeat(TEXT_MAX)}*/`)
-  for (const end of ['', '', '', ' /**/', ' /**/', ' /**/'])
-    expect(await ask(`select 'é'; ${sql}${end}`), sql).toBe(among)
+  const plain = await ask(`${sql}\n${AS_WRITTEN}`)
+  await seenToVary(sql)
+  for (let i = 0; i < 4; i++) {
+    session.path().cache.simple.delete(sql)
+    expect(await ask(sql), sql).toBe(plain)
+  }
+  // Among others it is kept when it comes again.
+  const among = await ask(`select 'é'; ${sql}\n${AS_WRITTEN}`)
+  for (const end of ['', '', '', AS_WRITTEN, AS_WRITTEN]) expect(await ask(`select 'é'; ${sql}${end}`), sql).toBe(among)
 }
 
 const COLUMNS = [
@@ -181,6 +201,30 @@ const LITERALS = [
   `'%'`,
   `'?s'`,
   `5 % 3`,
+  `-2147483648`,
+  `-2147483649`,
+  `9223372036854775807`,
+  `-0.0`,
+  `-2.50`,
+  `5.`,
+  `1e-2`,
+  `E'a\\\\b''c'`,
+  `'2020-01-03T04:00:00+00:00'::timestamptz`,
+  `'longer than five'::varchar(3)`,
+  `'5'::interval hour`,
+  `'x'::text::int`,
+  `70000::smallint`,
+  `'happy'::mood`,
+  `'{"k": 1}'::jsonb`,
+  `'t'::regclass`,
+  `lower('S3')`,
+  `concat('s', 3)`,
+  `array[1, 1]`,
+  `array['1', '1']::int[]`,
+  `coalesce(3, 1 / 0)`,
+  `greatest(2, '7')`,
+  `case when 0 = 0 then 1 else 1 / 0 end`,
+  `/* é */ 3`,
 ] // prettier-ignore
 const OPERATORS = ['=', '<>', '!=', '<', '<=', '>', '>=', 'is distinct from', 'like', '+', '||', '@>', '?']
 
@@ -239,6 +283,11 @@ const statement = fc.oneof(
       ([name, x, y]) =>
         `insert into t (a, ${name}) values (100, ${x}), (101, ${y}) on conflict (a) do update set ${name} = ${x} where t.a = ${y} returning a, ${name}`,
     ),
+  fc.tuple(literal, literal).map(([x, y]) => `select ${x}, pg_typeof(${x}), length(${y})`),
+  fc.tuple(literal, literal).map(([x, y]) => `select a from t where a > ${x} order by a limit 2 offset ${y}`),
+  fc
+    .tuple(fc.constantFrom(...ASSIGNED), literal)
+    .map(([name, x]) => `insert into t (a, ${name}) select 99, ${x} returning *`),
   condition.one.map((c) => `delete from t where ${c} returning a`),
   fc.tuple(literal, literal).map(([x, y]) => `select * from part where a = ${x} and s = ${y} order by a`),
   fc.tuple(literal, literal).map(([x, y]) => `select * from none where a = ${x} or s = ${y}`),
@@ -354,8 +403,8 @@ describe('searches by distance', () => {
     const cache = new ShapeCache()
     const search = (first: number, part = 1) =>
       `select id from near where part = ${part} order by wide <-> '${long(first)}' limit 1`
-    const made = cache.lift(shapeOf(search(1))!, (await parseQuery(search(1)))[0]!.node, search(1), 1)!
-    expect(cache.find(shapeOf(search(7))!)).toMatchObject({ statement: made.statement, values: [long(7)] })
+    for (const text of [search(1), search(2)]) cache.lift(shapeOf(text)!, (await parseQuery(text))[0]!.node, text, 1)
+    expect(cache.find(shapeOf(search(7))!)?.places.lifted).toEqual([{ at: 1, negative: false }])
     expect(cache.find(shapeOf(search(7, 2))!)).toBeUndefined()
     for (const first of [4, 22, 31]) expect(await answer(search(first))).toContain(`\n${first}\n`)
   })
@@ -392,4 +441,71 @@ test('statements that come again in one string follow what stands between them',
     alter table again alter v type text; ${thrice}
     create schema other; set local search_path = other; create table again as select '01' as v from generate_series(1, 2); ${thrice}`)
   expect(lines.match(/(?<=SELECT )\d/g)!.join('')).toBe('1' + '111111' + '010101' + '2' + '222222')
+})
+
+describe('what drivers write', () => {
+  const planOf = (sql: string) => {
+    const shape = shapeOf(sql)!
+    const lifted = session.path().cache.shapes.find(shape)
+    return lifted && filled(session, lifted, shape)?.statement.prepared
+  }
+  async function run(text: string): Promise<void> {
+    for (let n = 11; n < 19; n++) {
+      const sql = text.replaceAll('▯', `${n}`)
+      expect(await rolledBack(sql)).toBe(await rolledBack(sql + AS_WRITTEN))
+    }
+  }
+
+  test.each([
+    "select b from t where ts = '2020-01-01T▯:00:00+00:00'::timestamptz limit 21",
+    'select b from t where b = 50000000▯ or n = ▯.25 or f >  -▯.5e-3',
+    "select b as größe from t where upper(s::text) = upper('ß▯') or a = ▯",
+    "select count(*) from t /*traceparent='▯'*/",
+    'select b from t where a = any (array[▯, 3]) order by a',
+    "select b from t where (s, a) > ('s1', ▯) order by s, a limit 2 offset ▯",
+    `insert into t (a, s, j, arr) values (▯,  E'a\\\\▯', '[▯]'::jsonb, array[▯]) on conflict (a) do update set s = '▯' returning *`,
+    "update t set s = (case when a = ▯ then 'x▯' else null end)::text where a in (▯, 1) returning s",
+    "insert into none select * from unnest(('{▯}')::int[], ('{x▯}')::text[]) returning *",
+    "select set_config('app.tenant', '▯', true)",
+    "select a from part where s = 'x' and a = ▯",
+  ])('shares a plan: %s', async (text) => {
+    await run(text)
+    await expect.poll(() => planOf(text.replaceAll('▯', '20'))).toBeDefined()
+  })
+
+  test.each([
+    "select a from part where s = 'x▯' and a > 0",
+    "select b from t where j ->> 'k▯' = '1'",
+    "select '▯'::interval hour",
+    'select a from none where a = ▯ / (▯ - 20)',
+  ])('runs as it is written: %s', async (text) => {
+    await run(text)
+    expect(planOf(text.replaceAll('▯', '20'))).toBeUndefined()
+  })
+
+  test('a plan is given up when its table has grown', async () => {
+    await answer('create table growing (a int) with (autovacuum_enabled = off)')
+    await run('select from growing where a = ▯')
+    expect(planOf('select from growing where a = 1')).toBeDefined()
+    await answer('insert into growing select generate_series(1, 20000)')
+    await expect.poll(() => planOf('select from growing where a = 1')).toBeUndefined()
+  })
+
+  test('EXECUTE shares it too', async () => {
+    const text = 'select b + 7 from t where a = %s'
+    const body = `for i in 1..9 loop execute format('${text}', i) into n; total := total + n; end loop`
+    expect(await answer(`do $$declare n int; total int := 0; begin ${body}; raise notice '%', total; end$$`)).toBe(
+      '513\nDO',
+    )
+    expect(planOf(text.replace('%s', '20'))).toBeDefined()
+  })
+
+  test('texts with parameters share a plan if they differ in a last comment alone', async () => {
+    const parsed = async (sql: string) => {
+      await session.parse('', sql, [])
+      return session.prepared.get('')!.statement.prepared
+    }
+    expect(await parsed("select $1::int /*t='1'*/")).toBe(await parsed("select $1::int /*t='2'*/"))
+    expect(await parsed("select '/*', 1 -- */")).not.toBe(await parsed("select '/*', 2 -- */"))
+  })
 })

@@ -4,8 +4,8 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClientSession } from '../../sql/session/client-session.ts'
+import { shapeOf } from '../../sql/session/lifting/shape.ts'
 import type { Sink } from '../../sql/session/session.ts'
-import { shapeOf } from '../../sql/session/shape.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let embedded: Embedded
@@ -27,7 +27,7 @@ async function lengthOf(sql: string): Promise<number> {
 test.each([10, 1_000_000])('a plan with a text of %i characters is kept only if that is short', async (length) => {
   const plain = `select repeat('x', ${length})`
   const lifted = `${plain} from generate_series(1, 2) g where g = 1`
-  for (const sql of [plain, lifted, plain, lifted]) expect(await lengthOf(sql)).toBe(length)
+  for (const sql of [plain, lifted.replace(/1$/, '2'), plain, lifted]) expect(await lengthOf(sql)).toBe(length)
   const { cache } = session.path()
   expect([cache.simple.has(plain), cache.shapes.find(shapeOf(lifted)!) !== undefined]).toEqual([
     length === 10,

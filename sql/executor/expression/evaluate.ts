@@ -426,7 +426,7 @@ export function givenConstants(plan: Plan, catalog: Catalog): Expression[] {
   ]
 }
 
-function givenParts(e: Expression, catalog: Catalog): Expression[] {
+export function givenParts(e: Expression, catalog: Catalog): Expression[] {
   if (e.kind === 'const' || e.kind === 'param') return []
   if (isGiven(e, catalog)) return [e]
   const unguarded = unguardedParts(e, catalog)

@@ -1,11 +1,16 @@
 /**
  * PostgreSQL plans the text of an EXECUTE each time. Here that takes far longer than a short run, so a text that comes again keeps its
- * plan, for as long as planning would begin from the same: catalog, settings, role, and tables of about the same sizes.
+ * plan, for as long as planning would begin from the same: catalog, settings, role, and tables of about the same sizes. Texts
+ * with their values written in share plans as clients' do (session/lifting).
  */
+import type { Node } from '@pgsql/types'
 import { LRUCache } from 'lru-cache'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Backend } from '../../session/backend.ts'
+import { shapeOf } from '../../session/lifting/shape.ts'
+import { filled } from '../../session/lifting/trial.ts'
 import { isCurrent, type PreparedQuery, prepareQuery, type Statement } from '../../session/statement.ts'
+import type { Value } from '../../types/value.ts'
 
 /** Most texts that have their values written in never come again: they are not to push others' plans out. */
 const seen = new LRUCache<string, true>({ max: 500, maxSize: 500_000, sizeCalculation: (_, text) => text.length + 1 })
@@ -29,8 +34,28 @@ export function keepPlan(session: Backend, text: string, statement: Statement): 
   session.path().cache.keepExtended(keyOf(text), statement.givenTypes, statement)
 }
 
+export function noteShape(session: Backend, text: string, node: Node): void {
+  const shape = shapeOf(text)
+  const { shapes } = session.path().cache
+  if (shape !== undefined && shapes.find(shape) === undefined) shapes.lift(shape, node, text, session.catalog.version)
+}
+
 /** Throws 42501. */
-export function keptPlan(session: Backend, text: string, types: readonly Oid[]): PreparedQuery | undefined {
+export function keptPlan(
+  session: Backend,
+  text: string,
+  types: readonly Oid[],
+  mayLift: boolean,
+): { readonly prepared: PreparedQuery; readonly parameters?: readonly Value[] } | undefined {
+  const prepared = planOfText(session, text, types)
+  if (prepared !== undefined) return { prepared }
+  const shape = mayLift ? shapeOf(text) : undefined
+  const lifted = shape && session.path().cache.shapes.find(shape)
+  const ready = lifted && filled(session, lifted, shape)
+  return ready && { prepared: ready.statement.prepared!, parameters: ready.parameters }
+}
+
+function planOfText(session: Backend, text: string, types: readonly Oid[]): PreparedQuery | undefined {
   const statement = session.path().cache.extended(keyOf(text), types)
   const prepared = statement?.prepared
   if (prepared === undefined || !isCurrent(session, statement!, prepared)) return undefined

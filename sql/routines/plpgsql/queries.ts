@@ -39,7 +39,7 @@ import { inside } from '../context.ts'
 import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
-import { comesAgain, keepPlan, keptPlan } from './kept-plans.ts'
+import { comesAgain, keepPlan, keptPlan, noteShape } from './kept-plans.ts'
 import { type Frame, waitFor } from './machine.ts'
 import { isAsBefore, type Mention, parameterTypes, recordsAmong, type Scope, type Watched } from './scope.ts'
 import { contextIn, contextOf, inQuery, type Surroundings } from './texts.ts'
@@ -137,21 +137,24 @@ export function* dynamic<F extends Asking>(
   written: string,
   types: readonly Oid[],
   values: readonly Value[],
+  mayLift = types.length === 0,
 ): Generator<Ready<F>, void, undefined> {
   const text = frame.session.strings.ofRoutine(written)
   const fragment: Fragment = { text, at: 0, kind: 'statement' }
   // Records and transition tables are other ones in each call.
   const isShareable = !types.includes(OID.record) && !frame.transitions?.size
   renew(frame)
-  const kept = isShareable ? inText(fragment, () => keptPlan(frame.session, text, types)) : undefined
+  const kept = isShareable ? inText(fragment, () => keptPlan(frame.session, text, types, mayLift)) : undefined
   if (kept !== undefined) {
     frame.session.tellOfLongNames(text)
-    yield { prepared: kept, fragment, again: () => [...dynamic(frame, written, types, values)][0] as Planned<F> }
+    // A run keeps its parameters: the text as it is written asks for none of the lifted ones.
+    yield { fragment, again: () => [...dynamic(frame, written, types, values, false)][0] as Planned<F>, ...kept }
     return
   }
   const parsed = inText(fragment, () => parse(text))
   frame.session.tellOfLongNames(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
+  if (isShareable && mayLift && parsed.length === 1) noteShape(frame.session, text, parsed[0]!.node)
   const records = types.includes(OID.record) ? { variables: recordsAmong(values) } : {}
   for (const { node, text: own } of parsed) {
     renew(frame)

@@ -1,5 +1,5 @@
 /** The statements of a lent session (loan.ts) that the other thread may run: plans that the session has ready, may run, and that are short. */
-import type { Offer, Places, Wanted } from '../../executor/exchange/loans.ts'
+import type { Offer, Wanted } from '../../executor/exchange/loans.ts'
 import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
 import { longNamesOf } from '../../parser/long-names.ts'
 import type { PlannedStatement } from '../../plan/plan.ts'
@@ -10,10 +10,11 @@ import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'
 import { Fitting } from '../fitted-plans.ts'
-import { readsLiteralByColumn } from '../lift.ts'
+import type { Lifted } from '../lifting/lift.ts'
+import { shapeOf } from '../lifting/shape.ts'
+import { needsNoTrial } from '../lifting/trial.ts'
 import type { Named } from '../runs.ts'
 import type { Field } from '../session.ts'
-import { shapeOf } from '../shape.ts'
 import { hasTypes, isCurrent, type PreparedQuery, type Statement, sameFields, searchesVectors } from '../statement.ts'
 
 /** A plan that costs more is not short. */
@@ -45,7 +46,7 @@ function suitsAllValues({ point, planned: { plan } }: PreparedQuery): boolean {
 
 interface Found {
   readonly statement: Statement | undefined
-  readonly places?: Places
+  readonly lifted?: Lifted | undefined
 }
 
 interface Made {
@@ -82,16 +83,16 @@ export class Offers {
   make(wanted: Wanted): Offer | 'never' | undefined {
     const session = this.#session
     if (this.made.length >= OFFERS_MAX) return 'never'
-    const { statement, places } = this.#find(wanted)
+    const { statement, lifted } = this.#find(wanted)
     if (statement?.isQuery === false) return 'never'
     const prepared = statement?.prepared
     if (statement === undefined || prepared === undefined || !isCurrent(session, statement, prepared)) return undefined
     const { fields, parameterTypes, planned } = prepared
     const named = wanted.by === 'name' ? session.prepared.get(wanted.name) : undefined
     if (named !== undefined && !(sameFields(fields, named.fields) && hasTypes(prepared, named.types))) return 'never'
-    if (wanted.by === 'query' && (places === undefined ? parameterTypes.length > 0 : !suitsAllValues(prepared)))
+    if (wanted.by === 'query' && (lifted === undefined ? parameterTypes.length > 0 : !suitsAllValues(prepared)))
       return 'never'
-    if (places !== undefined && readsLiteralByColumn(prepared)) return 'never'
+    if (lifted !== undefined && !needsNoTrial(session, lifted, prepared)) return 'never'
     // Its commit is part of a Query's duration.
     if (wanted.by === 'query' && planned.writes.length > 0 && session.settings.quick.logMinDurationMs >= 0)
       return 'never'
@@ -121,7 +122,7 @@ export class Offers {
       scans: plan.nodes.some(({ kind }) => kind.endsWith('-scan')),
       parameterTypes,
       columns: fields?.map(({ type: _, ...column }) => column),
-      places: places && { fixed: places.fixed, lifted: places.lifted },
+      places: lifted?.places,
     }
   }
 
@@ -136,7 +137,8 @@ export class Offers {
     if (longNamesOf(wanted.sql).length > 0) return { statement: undefined }
     if (wanted.by === 'parse') return { statement: cache.extended(wanted.sql, wanted.types) }
     const shape = shapeOf(wanted.sql)
-    return (shape && cache.shapes.find(shape)) ?? { statement: cache.simple.get(wanted.sql) }
+    const lifted = shape && cache.shapes.find(shape)
+    return { statement: lifted?.statement ?? cache.simple.get(wanted.sql), lifted }
   }
 
   #isAllowed(prepared: PreparedQuery): boolean {

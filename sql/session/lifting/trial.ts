@@ -1,0 +1,209 @@
+/**
+ * Whether a lifted statement may stand for a text. Wherever there is doubt the text runs as it is written, which also gives each
+ * error its own place.
+ *
+ *     once for a catalog    it binds to the tree that the text does, but for its parameters; no partial index needs them as constants
+ *     for each text         the literals can be read, what PostgreSQL computes of them beforehand does not fail, and the plan is short
+ */
+import type { Node } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { bind } from '../../binder/binder.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import { givenError, givenParts } from '../../executor/expression/evaluate.ts'
+import { expressionsOf } from '../../executor/plan-walk.ts'
+import type { Expression } from '../../plan/expression.ts'
+import type { Query } from '../../plan/query.ts'
+import { mapTree, nodesOf, sameExpression, some } from '../../plan/walk.ts'
+import { conjuncts } from '../../planner/conditions.ts'
+import { withInterludes } from '../../types/deadline.ts'
+import { SqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
+import type { Value } from '../../types/value.ts'
+import { isLong, isShortForAll, planNodesOf } from '../fitted-plans.ts'
+import {
+  bindContext,
+  hasVectorIndex,
+  type PreparedQuery,
+  prepareQuery,
+  type Statement,
+  type StatementHost,
+  searchesVectors,
+  variantFor,
+} from '../statement.ts'
+import type { Lifted, LiftedSpot } from './lift.ts'
+import { type Shape, valuesAt } from './shape.ts'
+import { withParameters } from './spots.ts'
+
+/** A statement that is ready to run, with these parameters. */
+export interface Filled {
+  readonly statement: Statement
+  readonly parameters: readonly Value[]
+}
+
+/** Of a plan. */
+interface Verdict {
+  readonly suits: boolean
+  /** So many texts are yet to run as they are written. */
+  pause: number
+  /** What is computed of the parameters alone. */
+  readonly given: readonly Expression[]
+  /** Of the tables that it reads, when it was made. */
+  readonly rows: readonly number[]
+  measuredAt: number
+}
+
+const triedAt = new WeakMap<Lifted, number>()
+const verdicts = new WeakMap<PreparedQuery, Verdict>()
+/** Tables may grow much before they are analyzed, as within one transaction: a plan holds until one has changed by this factor. */
+const GROWTH = { factor: 3, rowsMin: 300, measuredEveryMs: 20 }
+/** The run computes it all again. Where that takes longer than planning, as `crypt` does, the next texts are planned. */
+const COSTLY = { ms: 3, texts: 8 }
+
+/** At its own place, when the statement runs as it was written. Class 57 is an order to stop, which is heard only once. */
+export const comesAgain = (error: unknown): boolean => error instanceof SqlError && !error.code.startsWith('57')
+
+/** Undefined: the text of this shape is to run as it is written. */
+export function filled(host: StatementHost, lifted: Lifted, shape: Shape): Filled | undefined {
+  const { catalog, context } = host
+  try {
+    if (triedAt.get(lifted) !== catalog.version && !passes(host, lifted)) return undefined
+    const general = prepareQuery(host, lifted.statement, true)
+    const parameters = valuesAt(lifted.places.lifted, shape)
+    for (let i = 0; i < parameters.length; i++) {
+      const value = parameters[i]!
+      if (typeof value === 'string') parameters[i] = catalog.type(general.parameterTypes[i]!).input(value, -1, context)
+    }
+    const statement = lifted.isSearch ? lifted.statement : variantFor(host, lifted.statement, general, parameters)
+    const prepared = statement.prepared!
+    const verdict = verdictOn(host, lifted, prepared)
+    if (isOutgrown(host, prepared, verdict)) {
+      statement.forget?.()
+      return undefined
+    }
+    return verdict.suits && computes(host, verdict, parameters) ? { statement, parameters } : undefined
+  } catch (error) {
+    if (!comesAgain(error)) throw error
+    // Its first text may be the faulty one.
+    if (triedAt.get(lifted) !== catalog.version) lifted.statement.forget?.()
+    return undefined
+  }
+}
+
+function computes({ catalog, context }: StatementHost, verdict: Verdict, parameters: readonly Value[]): boolean {
+  if (verdict.given.length === 0) return true
+  if (verdict.pause-- > 0) return false
+  const began = performance.now()
+  const error = withInterludes(() => givenError(verdict.given, catalog, context, parameters))
+  verdict.pause = performance.now() - began > COSTLY.ms ? COSTLY.texts : 0
+  return error === undefined
+}
+
+/** Whether another thread may run it, which computes beforehand only what is assigned. */
+export function needsNoTrial(host: StatementHost, lifted: Lifted, prepared: PreparedQuery): boolean {
+  if (triedAt.get(lifted) !== host.catalog.version) return false
+  const { suits, given } = verdictOn(host, lifted, prepared)
+  const { plan } = prepared.planned
+  const computesAll = plan.kind === 'insert' && lifted.spots.every(({ isInRow }) => isInRow)
+  return suits && (computesAll || given.every((part) => prepared.given.includes(part)))
+}
+
+function passes(host: StatementHost, lifted: Lifted): boolean {
+  const { catalog } = host
+  let refused = withInterludes(() => changingMeaning(host, lifted))
+  if (refused.length === 0) refused = neededAsConstants(catalog, lifted, prepareQuery(host, lifted.statement, true))
+  if (refused.length === 0) triedAt.set(lifted, catalog.version)
+  else lifted.pin(refused, catalog.version)
+  return refused.length === 0
+}
+
+function changingMeaning(host: StatementHost, { statement, written, spots }: Lifted): readonly LiftedSpot[] {
+  const plain = spots.filter(({ isPlain }) => isPlain)
+  const others = spots.slice(plain.length)
+  if (others.length === 0) return []
+  const bound = (node: Node) => {
+    const b = { ...bindContext(host, statement.source, statement.givenTypes, false), notice() {} }
+    return { outline: outlineOf(bind(b, node), plain.length), types: b.parameters.slice(plain.length) }
+  }
+  const meant = bound(withParameters(written, plain)).outline
+  try {
+    const { outline, types } = bound(statement.node)
+    const unfit = others.filter((_, i) => !isValueType(host.catalog, types[i]!))
+    return unfit.length > 0 || sameExpression(outline, meant) ? unfit : others
+  } catch (error) {
+    if (!comesAgain(error)) throw error
+    return others
+  }
+}
+
+/** Of constants, and of the parameters behind the first `kept`, only the types are left. */
+const outlineOf = (query: Query, kept: number): Query =>
+  mapTree(query, (node) =>
+    node.kind === 'const' || (node.kind === 'param' && node.index > kept)
+      ? { kind: 'const', value: null, type: node.type, typmod: node.typmod }
+      : node,
+  )
+
+/** A constant that names an object is locked or looked into while planning, and a domain's checks run later for one. */
+function isValueType(catalog: Catalog, type: Oid): boolean {
+  const row = catalog.typeRow(type)
+  if (row?.isArray === true) return isValueType(catalog, row.element)
+  return row !== undefined && !['p', 'd', 'c'].includes(row.kind) && !row.name.startsWith('reg')
+}
+
+function neededAsConstants(catalog: Catalog, { spots, isSearch }: Lifted, prepared: PreparedQuery) {
+  const { parameterTypes, planned, query, relationsUsed } = prepared
+  if (isSearch) {
+    // Whether an index is to be used depends on the table's size of the moment, and for other types on the value.
+    const isVector = parameterTypes[0] === OID.vector || parameterTypes[0] === OID.halfvec
+    return isVector && !hasVectorIndex(catalog, planned.reads) ? [] : spots
+  }
+  // '5' is five hours for a column of the type INTERVAL HOUR. As a parameter it would be five seconds, cut off to nothing.
+  const hasFields =
+    parameterTypes.includes(OID.interval) &&
+    nodesOf(query).some((node) => node.kind === 'call' && node.type === OID.interval && node.typmod >= 0)
+  const tested = testedByIndexes(catalog, [...relationsUsed, ...planned.reads])
+  return spots.filter(
+    ({ columns }, i) => (hasFields && parameterTypes[i] === OID.interval) || columns.some((name) => tested.has(name)),
+  )
+}
+
+/** The columns whose values decide whether a partial index serves. */
+function testedByIndexes(catalog: Catalog, tables: readonly Oid[]): Set<string> {
+  const names = new Set<string>()
+  for (const { indexes, columns } of tables.flatMap((table) => catalog.relation(table) ?? [])) {
+    const tests = indexes.flatMap((index) => conjuncts(catalog.relation(index)?.index?.predicate))
+    for (const node of nodesOf(tests.filter(({ kind }) => kind !== 'is-null')))
+      if (node.kind === 'var') names.add(columns.find(({ number }) => number === node.column)?.name ?? '')
+  }
+  return names
+}
+
+function verdictOn(host: StatementHost, lifted: Lifted, prepared: PreparedQuery): Verdict {
+  let verdict = verdicts.get(prepared)
+  if (verdict !== undefined) return verdict
+  const { catalog } = host
+  const { planned } = prepared
+  const isPlain = lifted.spots.every((spot) => spot.isPlain)
+  const isQuick = isPlain
+    ? lifted.isSearch || !isLong(prepared)
+    : isShortForAll(planned) && !searchesVectors(catalog, prepared)
+  const given = planNodesOf(planned.plan)
+    .flatMap(expressionsOf)
+    .flatMap((e) => givenParts(e, catalog))
+    .filter((part) => some(part, ({ kind }) => kind === 'param'))
+  const suits = isQuick && prepared.failure === undefined
+  verdict = { suits, pause: 0, given, rows: rowsRead(host, prepared), measuredAt: performance.now() }
+  verdicts.set(prepared, verdict)
+  return verdict
+}
+
+const rowsRead = ({ sizes }: StatementHost, { planned, point }: PreparedQuery): number[] =>
+  point === undefined ? planned.reads.map((table) => Math.max(GROWTH.rowsMin, sizes.rows(table))) : []
+
+function isOutgrown(host: StatementHost, prepared: PreparedQuery, verdict: Verdict): boolean {
+  const { rows, measuredAt } = verdict
+  // Measuring takes its time too, where there are many partitions.
+  if (rows.length === 0 || performance.now() - measuredAt < GROWTH.measuredEveryMs + rows.length) return false
+  verdict.measuredAt = performance.now()
+  return rowsRead(host, prepared).some((now, i) => Math.max(now / rows[i]!, rows[i]! / now) > GROWTH.factor)
+}
