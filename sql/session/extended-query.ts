@@ -93,11 +93,11 @@ export class ExtendedQuery implements NamedQueries {
         const statement = makeStatement(node, sql, sql, parameterTypes)
         cache.keepExtended(sql, parameterTypes, statement)
         const untagged = statement.isQuery ? withoutTag(sql) : undefined
-        if (untagged === undefined) return keep(statement)
-        const earlier = cache.extended(untagged, parameterTypes)?.prepared
+        const earlier = untagged === undefined ? undefined : cache.extended(untagged, parameterTypes)?.prepared
         statement.prepared = earlier
         keep(statement)
-        if (statement.prepared !== earlier) cache.keepExtended(untagged, parameterTypes, { ...statement })
+        if (untagged !== undefined && statement.prepared !== earlier)
+          cache.keepExtended(untagged, parameterTypes, { ...statement })
       }
       const parsed = parseQuery(sql)
       return parsed instanceof Promise ? this.#session.waits.interruptible(parsed, undefined).then(make) : make(parsed)

@@ -24,6 +24,8 @@ import type { Value } from '../types/value.ts'
 /** A comparison of an analyzed column with a parameter. */
 export interface Peek {
   readonly comparison: Expression
+  /** Of a range. */
+  readonly isEnd: boolean
   readonly relations: readonly Relation[]
 }
 
@@ -38,8 +40,9 @@ export function peeksOf(query: Query, catalog: Catalog): Peek[] {
       const relation = column?.kind === 'var' ? query.relations[column.relation] : undefined
       const analyzed = relation?.kind === 'table' && catalog.statistics(relation.oid) !== undefined
       const parameter = e.args.some((arg) => arg.kind === 'param')
-      if (analyzed && parameter && COMPARISONS.test(catalog.operator(e.operator)?.restriction ?? '')) {
-        peeks.push({ comparison: e, relations: query.relations })
+      const restriction = catalog.operator(e.operator)?.restriction ?? ''
+      if (analyzed && parameter && COMPARISONS.test(restriction)) {
+        peeks.push({ comparison: e, isEnd: restriction !== 'eqsel', relations: query.relations })
         return
       }
     }
@@ -58,10 +61,13 @@ export function variantOf(
 ): string {
   if (peeks.length === 0) return ''
   const estimator = createEstimator(catalog, sizes, (e) => (e.kind === 'param' ? values[e.index - 1] : undefined))
+  const { relations } = peeks[0]!
+  const shares = peeks.map(({ comparison }) => estimator.selectivity(comparison, relations))
+  // The ends of a range may each keep half of the rows, whether it is a minute or a year.
+  const ends = peeks.filter(({ isEnd }) => isEnd).map(({ comparison }) => comparison)
+  if (ends.length > 1) shares.push(estimator.share(ends, relations))
   let name = ''
-  for (const { comparison, relations } of peeks) {
-    name += `${Math.round(Math.log10(Math.max(1e-9, estimator.selectivity(comparison, relations))))},`
-  }
+  for (const share of shares) name += `${Math.round(Math.log10(Math.max(1e-9, share)))},`
   return name
 }
 
@@ -146,11 +152,24 @@ export class Fitting {
 }
 
 /** Whether no values could make the plan a long one. A long scan under a LIMIT ends soon, unless they reject most rows. */
-export function isShortForAll({ plan }: PlannedStatement): boolean {
+export function isShortForAll({ plan }: PlannedStatement, peeks: readonly Peek[]): boolean {
   const nodes = planNodesOf(plan)
-  if (!nodes.some(isLongScan)) return plan.estimate.totalCost < LONG_COST
+  if (!nodes.some(isLongScan)) return plan.estimate.totalCost < LONG_COST && !restsOnGuess(nodes, peeks)
   const tests = nodes.flatMap((node) => (node.kind === 'index-scan' ? beyondBounds(node) : expressionsOf(node)))
-  return plan.estimate.totalCost < SCAN_COST_MIN && !tests.some((e) => some(e, ({ kind }) => kind === 'param'))
+  return plan.estimate.totalCost < SCAN_COST_MIN && !tests.some((e) => parametersIn(e).length > 0)
+}
+
+const parametersIn = (tree: unknown): number[] =>
+  nodesOf(tree).flatMap((node) => (node.kind === 'param' ? node.index : []))
+
+/** A range or a search that no variant tells apart may find any number of rows, which joins and the first of an order depend on. */
+function restsOnGuess(nodes: readonly Plan[], peeks: readonly Peek[]): boolean {
+  if (nodes.filter(({ kind }) => kind.endsWith('-scan') || kind === 'limit').length < 2) return false
+  const peeked = parametersIn(peeks.map(({ comparison }) => comparison))
+  const asked = nodes.map((node) =>
+    node.kind === 'index-scan' ? [node.bounds.lower, node.bounds.upper] : node.kind === 'bitmap-scan' && node.source,
+  )
+  return parametersIn(asked).some((index) => !peeked.includes(index))
 }
 
 /** The filter, but for `(a, b) > ($1, $2)` where the scan begins at $1. */

@@ -142,7 +142,8 @@ function located(spots: readonly Spot[], shape: Shape, sql: string): LiftedSpot[
   return spots.flatMap((spot) => {
     const { literal } = spot
     const own = taken.get(literal.location)
-    if (own === undefined || uses.get(literal.location)! > 1 || literalAt(own, shape) !== valueOf(literal)) return []
+    if (own === undefined || uses.get(literal.location)! > 1 || literalAt(own, shape) !== parsedValue(literal))
+      return []
     return { at: own.at, negative: own.negative, ...spot }
   })
 }
@@ -161,7 +162,7 @@ function takenByLocation({ starts }: Shape, sql: string): Map<number | undefined
   return taken
 }
 
-const valueOf = ({ ival, sval, fval }: A_Const): number | string | undefined =>
+const parsedValue = ({ ival, sval, fval }: A_Const): number | string | undefined =>
   ival !== undefined ? (ival.ival ?? 0) : sval !== undefined ? (sval.sval ?? '') : fval?.fval
 
 function hashOf(value: number | string): number {

@@ -183,10 +183,11 @@ function verdictOn(host: StatementHost, lifted: Lifted, prepared: PreparedQuery)
   if (verdict !== undefined) return verdict
   const { catalog } = host
   const { planned } = prepared
+  const general = lifted.statement.prepared!
   const isPlain = lifted.spots.every((spot) => spot.isPlain)
   const isQuick = isPlain
     ? lifted.isSearch || !isLong(prepared)
-    : isShortForAll(planned) && !searchesVectors(catalog, prepared)
+    : isShortForAll(planned, prepared === general ? [] : general.peeks) && !searchesVectors(catalog, prepared)
   const given = planNodesOf(planned.plan)
     .flatMap(expressionsOf)
     .flatMap((e) => givenParts(e, catalog))
