@@ -153,6 +153,8 @@ interface ColumnTable {
   /** -1 when it is not there. */
   find(value: Value): number
   add(value: Value): number
+  /** Absent: each value is its own key. */
+  keyOf?(value: Value): Value
 }
 
 /** Whole numbers; NULL and the rare bigint stand in a Map. Numbers of both are dense together. */
@@ -206,15 +208,15 @@ class MapColumn implements ColumnTable {
   get size(): number {
     return this.#map.size + (this.#digests?.size ?? 0)
   }
-  #key(value: Value): Value {
+  keyOf(value: Value): Value {
     return this.#hashKey === undefined || value === null ? value : this.#hashKey(value)
   }
   find(value: Value): number {
-    const key = this.#key(value)
+    const key = this.keyOf(value)
     return (isLong(key) ? this.#digests?.get(digestOf(key)) : this.#map.get(key)) ?? -1
   }
   add(value: Value): number {
-    const key = this.#key(value)
+    const key = this.keyOf(value)
     return isLong(key) ? this.#addTo((this.#digests ??= new Map()), digestOf(key)) : this.#addTo(this.#map, key)
   }
   #addTo(map: Map<Value, number>, key: Value): number {
@@ -371,6 +373,76 @@ class ManyKeys implements KeyTable {
   }
 }
 
+/** Keys of more columns are wide. */
+const PAIRED_MAX = 3
+const SHARED = -1
+
+/**
+ * Whole rows mostly differ in their first columns. So a key is encoded only as far as it takes to tell it from the others, and
+ * the rest of it is compared.
+ */
+class WideKeys implements KeyTable {
+  readonly #columns: readonly ColumnTable[]
+  readonly #pairs: readonly NumberTable[]
+  /** For each column, by the number of a beginning that ends there: the only key that begins so, or SHARED. */
+  readonly #owners: readonly number[][]
+  readonly #keys: Row[] = []
+  constructor(columns: readonly ColumnTable[]) {
+    this.#columns = columns
+    this.#pairs = columns.slice(1).map(() => new NumberTable())
+    this.#owners = columns.map(() => [])
+  }
+  get size(): number {
+    return this.#keys.length
+  }
+  find(key: Row): number {
+    for (let i = 0, id = 0; ; i++) {
+      const own = this.#columns[i]!.find(key[i]!)
+      id = i === 0 ? own : this.#pairs[i - 1]!.findPair(id, own)
+      if (id < 0) return -1
+      const owner = this.#owners[i]![id]!
+      if (owner !== SHARED) return this.#differsBehind(i, key, this.#keys[owner]!) ? -1 : owner
+    }
+  }
+  add(key: Row): number {
+    for (let i = 0, id = 0; ; i++) {
+      id = this.#extend(id, i, key)
+      const owners = this.#owners[i]!
+      if (id === owners.length) {
+        owners.push(this.#keys.length)
+        return this.#keys.push(key.slice(0, this.#columns.length)) - 1
+      }
+      const owner = owners[id]!
+      if (owner === SHARED) continue
+      const other = this.#keys[owner]!
+      if (!this.#differsBehind(i, key, other)) return owner
+      this.#owners[i + 1]![this.#extend(id, i + 1, other)] = owner
+      owners[id] = SHARED
+    }
+  }
+  #extend(before: number, column: number, key: Row): number {
+    const own = this.#columns[column]!.add(key[column]!)
+    return column === 0 ? own : this.#pairs[column - 1]!.add(before * PAIR + own)
+  }
+  #differsBehind(column: number, a: Row, b: Row): boolean {
+    for (let i = column + 1; i < this.#columns.length; i++) {
+      if (a[i] === b[i]) continue
+      const table = this.#columns[i]!
+      if (table.keyOf === undefined) return true
+      const left = table.keyOf(a[i]!)
+      const right = table.keyOf(b[i]!)
+      if (left !== right && !Object.is(left, right)) return true
+    }
+    return false
+  }
+  findOne(value: Value): number {
+    return this.find([value])
+  }
+  addOne(value: Value): number {
+    return this.add([value])
+  }
+}
+
 class NoKey implements KeyTable {
   size = 0
   find(): number {
@@ -392,6 +464,7 @@ class NoKey implements KeyTable {
 export function keyTable(catalog: Catalog, keys: readonly KeyColumn[], isJoined = false): KeyTable {
   if (keys.length === 0) return new NoKey()
   const columns = keys.map((key) => columnTable(catalog, key, isJoined))
+  if (columns.length > PAIRED_MAX) return new WideKeys(columns)
   return columns.length === 1 ? new OneKey(columns[0]!) : new ManyKeys(columns)
 }
 
@@ -399,6 +472,7 @@ export function keyTable(catalog: Catalog, keys: readonly KeyColumn[], isJoined 
 export function findSource(table: string, values: readonly string[]): string {
   if (values.length === 0) return `${table}.find()`
   if (values.length === 1) return `${table}.column.find(${values[0]})`
+  if (values.length > PAIRED_MAX) return `${table}.find([${values.join(', ')}])`
   const pair = `${table}.pairs[0].findPair(${table}.columns[0].find(${values[0]}), ${table}.columns[1].find(${values[1]}))`
   return values.slice(2).reduce((before, value, i) => `${table}.findNext(${before}, ${i + 2}, ${value})`, pair)
 }
