@@ -71,7 +71,7 @@ function bindSet(
   const { body } = site
   if (body?.kind !== 'set') throw notImplemented(site.signature)
   const info = callInfo(site, context)
-  return body.bind(columns === undefined ? info : { ...info, columns }) as unknown as (
+  return body.bind(columns === undefined ? info : { columns, ...info }) as unknown as (
     ...args: Value[]
   ) => Iterable<Value>
 }
@@ -148,7 +148,7 @@ function single(e: Expression, env: ExpressionEnv, columns: Columns): (x: Execut
       const args = compileRow(e.args, env)
       return (x) => {
         const values = args.bind(x)
-        const call = body.bind({ ...callInfo(site, x.context), columns }) as unknown as (...args: Value[]) => Value
+        const call = body.bind({ columns, ...callInfo(site, x.context) }) as unknown as (...args: Value[]) => Value
         return (row) => {
           const given = values(row)
           return one(x, () => (site.strict && given.includes(null) ? null : call(...given)))

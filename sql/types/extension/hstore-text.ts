@@ -12,7 +12,7 @@ export type Pairs = ReadonlyMap<string, string | null>
 /** In the order they were written. */
 export const readPairs = (text: string): (readonly [string, string | null])[] => new Reader(text).pairs()
 
-const quote = (text: string): string => `"${text.replace(/["\\]/g, '\\$&')}"`
+const quote = (text: string): string => `"${/["\\]/.test(text) ? text.replace(/["\\]/g, '\\$&') : text}"`
 export const printPairs = (pairs: Pairs): string =>
   [...pairs].map(([key, value]) => `${quote(key)}=>${value === null ? 'NULL' : quote(value)}`).join(', ')
 

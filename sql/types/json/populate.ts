@@ -66,8 +66,23 @@ function viewNode(node: JsonNode): View {
   }
 }
 
-const viewOf = (json: string | Jsonb): View =>
-  typeof json === 'string' ? viewSpan(json, parseSpans(json)) : viewNode(json.root)
+/** A stored object gives a few members without making its tree. */
+const viewObject = (json: Jsonb): View => ({
+  kind: 'object',
+  text: () => printNode(json.root),
+  json: () => printNode(json.root),
+  node: () => json.root,
+  field: (name) => {
+    const found = json.member(name)
+    return found === undefined ? undefined : viewNode(found)
+  },
+  items: () => [],
+})
+
+function viewOf(json: string | Jsonb): View {
+  if (typeof json === 'string') return viewSpan(json, parseSpans(json))
+  return json.isObject ? viewObject(json) : viewNode(json.root)
+}
 
 /** One value of `type` from JSON; `column` is the key it stands under, for the errors. A row keeps of `base` what JSON leaves out. */
 function populate(

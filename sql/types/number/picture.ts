@@ -2,6 +2,7 @@
  * The picture of a number in to_char and to_number ('FM999,990.00'): its patterns in order and what they say together.
  * Source: PostgreSQL manual, "Template Patterns for Numeric Formatting".
  */
+import { LRUCache } from 'lru-cache'
 import { sqlError } from '../error.ts'
 
 export type Pattern =
@@ -123,7 +124,16 @@ function nodesOf(text: string): Node[] {
   return nodes
 }
 
+const parsed = new LRUCache<string, Picture>({ max: 32, maxSize: 4096, sizeCalculation: (_, text) => text.length + 1 })
+
+/** The caller may change it. */
 export function parsePicture(text: string): Picture {
+  let picture = parsed.get(text)
+  if (picture === undefined) parsed.set(text, (picture = pictureOf(text)))
+  return { ...picture }
+}
+
+function pictureOf(text: string): Picture {
   const picture: Picture = {
     nodes: nodesOf(text),
     pre: 0,

@@ -83,7 +83,7 @@ function parseRecord(text: string, count: number): (string | null)[] {
 }
 
 const quoteField = (text: string) =>
-  text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+  text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${/["\\]/.test(text) ? text.replace(/["\\]/g, '$&$&') : text}"` : text
 
 function printRecord(record: RecordValue, context: TypeContext): string {
   const fields = record.values.map((value, i) =>
@@ -163,23 +163,15 @@ function headOf(columns: readonly CompositeColumn[]) {
 
 type Lookup = TypeLookup & Partial<Pick<TypeContext, 'names'>>
 
-function* commonColumns(
-  a: RecordValue,
-  b: RecordValue,
-  lookup: Lookup,
-  types?: readonly Type[],
-): Generator<readonly [Type, Value, Value]> {
-  const shared = Math.min(a.values.length, b.values.length)
-  for (let i = 0; i < shared; i++) {
-    const type = a.types[i]!
-    if (type !== b.types[i])
-      throw sqlError(
-        '42804',
-        `cannot compare dissimilar column types ${nameOf(type, lookup)} and ${nameOf(b.types[i]!, lookup)} ` +
-          `at record column ${i + 1}`,
-      )
-    yield [types?.[i] ?? lookup.type(type), a.values[i]!, b.values[i]!]
-  }
+function commonType(a: RecordValue, b: RecordValue, i: number, lookup: Lookup, types?: readonly Type[]): Type {
+  const type = a.types[i]!
+  if (type !== b.types[i])
+    throw sqlError(
+      '42804',
+      `cannot compare dissimilar column types ${nameOf(type, lookup)} and ${nameOf(b.types[i]!, lookup)} ` +
+        `at record column ${i + 1}`,
+    )
+  return types?.[i] ?? lookup.type(type)
 }
 
 const checkCounts = (a: RecordValue, b: RecordValue) => {
@@ -192,7 +184,10 @@ const checkCounts = (a: RecordValue, b: RecordValue) => {
  * columns', where they have other orders than their own.
  */
 export function compareRecords(a: RecordValue, b: RecordValue, lookup: Lookup, types?: readonly Type[]): number {
-  for (const [type, left, right] of commonColumns(a, b, lookup, types)) {
+  for (let i = 0; i < a.values.length && i < b.values.length; i++) {
+    const type = commonType(a, b, i, lookup, types)
+    const left = a.values[i]!
+    const right = b.values[i]!
     if (!type.compare)
       throw sqlError('42883', `could not identify a comparison function for type ${nameOf(type.oid, lookup)}`)
     if (left === null || right === null) {
@@ -208,7 +203,10 @@ export function compareRecords(a: RecordValue, b: RecordValue, lookup: Lookup, t
 
 /** Equality of rows as record_eq has it: NULLs are equal. */
 export function equalRecords(a: RecordValue, b: RecordValue, lookup: Lookup, types?: readonly Type[]): boolean {
-  for (const [type, left, right] of commonColumns(a, b, lookup, types)) {
+  for (let i = 0; i < a.values.length && i < b.values.length; i++) {
+    const type = commonType(a, b, i, lookup, types)
+    const left = a.values[i]!
+    const right = b.values[i]!
     const { compare, hashKey } = type
     if (!compare && !hashKey)
       throw sqlError('42883', `could not identify an equality operator for type ${nameOf(type.oid, lookup)}`)

@@ -128,11 +128,20 @@ function wordsOf(text: string, config: number, query: TsQuery, context: CallCont
   const parsed = new ParsedText(configuration(config, context), context)
   const parser = new TokenParser(text)
   const words: Word[] = []
-  const flags = { shown: false, marked: false, skipped: false, blanked: false }
   let position = 0
   for (let token = parser.next(); token !== undefined; token = parser.next()) {
     const lexemes = parsed.lexemes(token)
-    const word: Word = { ...token, position: 0, operand: undefined, repeated: false, ...flags }
+    const word: Word = {
+      type: token.type,
+      text: token.text,
+      position: 0,
+      operand: undefined,
+      repeated: false,
+      shown: false,
+      marked: false,
+      skipped: false,
+      blanked: false,
+    }
     words.push(word)
     if (lexemes === undefined) continue
     position++

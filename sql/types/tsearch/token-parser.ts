@@ -149,6 +149,8 @@ type Action = '>' | '?' | '+' | '^' | '=' | '~' | '&'
 
 interface Rule {
   readonly test: Test
+  /** Its test asks the parser, not only the character. */
+  readonly asksParser: boolean
   readonly action: Action
   readonly to: State | undefined
   readonly token: TokenType | undefined
@@ -157,8 +159,11 @@ interface Rule {
 interface State {
   readonly name: string
   readonly rules: Rule[]
+  /** By an ASCII character, the first rule that it does not rule out; -1: not known yet. */
+  readonly first: Int8Array
 }
 
+const ASCII = 128
 const NOT_IN_URLS = new Set('"<>\\^`{|}')
 /** The empty string stands for the end of the text. */
 const TESTS: Readonly<Record<string, Test>> = {
@@ -195,7 +200,9 @@ function readStates(): ReadonlyMap<string, State> {
   const lines = STATES.trim()
     .split('\n')
     .map((line) => line.split(/ +/))
-  const states = new Map(lines.map(([name]) => [name!, { name: name!, rules: [] as Rule[] }]))
+  const states = new Map(
+    lines.map(([name]) => [name!, { name: name!, rules: [] as Rule[], first: new Int8Array(ASCII).fill(-1) }]),
+  )
   for (const [name, ...rules] of lines) {
     for (const text of rules) {
       const found = RULE.exec(text)
@@ -206,6 +213,7 @@ function readStates(): ReadonlyMap<string, State> {
       invariant(to !== undefined, `the text search parser has no state for ${text}`)
       states.get(name!)!.rules.push({
         test: test!.length === 3 && test![0] === "'" ? (_, c) => c === test![1] : TESTS[test!]!,
+        asksParser: test![0] === '{' && test !== '{apart}',
         action,
         to: action === '^' || action === '&' ? undefined : to,
         token: action === '=' ? TOKEN[target as keyof typeof TOKEN] : undefined,
@@ -215,6 +223,9 @@ function readStates(): ReadonlyMap<string, State> {
   }
   return states
 }
+
+const firstRule = (rules: readonly Rule[], parser: TokenParser, c: string): number =>
+  rules.findIndex(({ asksParser, test }) => asksParser || test(parser, c))
 
 let known: ReadonlyMap<string, State> | undefined
 function state(name: string): State {
@@ -235,7 +246,7 @@ export class TokenParser {
   constructor(text: string, at = 0, from = 'base') {
     this.#text = text
     this.#reading = { at, length: 0, state: state('base'), back: undefined, tried: -1 }
-    if (from !== 'base') this.#reading = { ...this.#reading, state: state(from), back: this.#reading }
+    if (from !== 'base') this.#reading = { at, length: 0, state: state(from), back: this.#reading, tried: -1 }
   }
 
   stopAtHost(): boolean {
@@ -274,7 +285,19 @@ export class TokenParser {
 
   #character(): string {
     const c = this.#text.codePointAt(this.#reading.at)
-    return c === undefined ? '' : String.fromCodePoint(c)
+    return c === undefined ? '' : c < ASCII ? String.fromCharCode(c) : String.fromCodePoint(c)
+  }
+
+  #ruleFor({ state: { rules, first }, tried }: Reading, c: string): number {
+    let at = tried + 1
+    const code = c === '' ? ASCII : c.charCodeAt(0)
+    if (at === 0 && code < ASCII) {
+      if (first[code]! < 0) first[code] = firstRule(rules, this, c)
+      at = first[code]!
+      if (!rules[at]!.asksParser) return at
+    }
+    while (!rules[at]!.test(this, c)) at++
+    return at
   }
 
   /** Finds the next token: `type`, `length`, from `#start`. */
@@ -286,11 +309,9 @@ export class TokenParser {
     while (this.#reading.at <= end) {
       let reading = this.#reading
       const c = this.#character()
-      const { rules } = reading.state
-      let at = reading.tried + 1
+      const at = this.#ruleFor(reading, c)
       reading.tried = -1
-      while (!rules[at]!.test(this, c)) at++
-      const rule = rules[at]!
+      const rule = reading.state.rules[at]!
       rule.effect?.(this)
       switch (rule.action) {
         case '=':
@@ -307,7 +328,13 @@ export class TokenParser {
           continue
         case '?':
           reading.tried = at
-          this.#reading = reading = { ...reading, back: reading, tried: -1 }
+          this.#reading = reading = {
+            at: reading.at,
+            length: reading.length,
+            state: reading.state,
+            back: reading,
+            tried: -1,
+          }
           break
         case '+':
           reading.back = reading.back?.back
