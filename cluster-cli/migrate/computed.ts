@@ -1,7 +1,7 @@
 /** What is not copied but computed anew, and may come out otherwise at the target: the order of texts, generated columns, partitions. */
 import { isDeepStrictEqual } from 'node:util'
 import pg from 'pg'
-import { sumOf } from '../../server/transfer/changes/rows.ts'
+import { type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
 import type { Table } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { column } from './connections.ts'
@@ -35,11 +35,23 @@ export async function otherGenerated(
   const differing: string[] = []
   for (const table of tables.filter(({ oid }) => generated.has(oid))) {
     const part = { ...table, columns: [...table.key, ...generated.get(table.oid)!] }
-    if (!isDeepStrictEqual(...(await Promise.all([sumOf(source, part), sumOf(target, part)]))))
+    if (!isDeepStrictEqual(...(await Promise.all([sumIfEncodable(source, part), sumOf(target, part)]))))
       differing.push(nameOf(table))
   }
   if (differing.length === 0) return undefined
   return `generated columns are computed anew, and differ from the source's in ${differing.join(', ')}: a function has changed since, or the locale or encoding is another`
+}
+
+/** Undefined: a value has no UTF-8, as `left(name, 1)` under SQL_ASCII. The source's transaction goes on. */
+async function sumIfEncodable(source: pg.ClientBase, table: Table): Promise<Sum | undefined> {
+  await source.query('SAVEPOINT summing')
+  const sum = await sumOf(source, table).catch(async (error: unknown) => {
+    if (!(error instanceof pg.DatabaseError) || (error.code !== '22021' && error.code !== '22P05')) throw error
+    await source.query('ROLLBACK TO summing')
+    return undefined
+  })
+  await source.query('RELEASE summing')
+  return sum
 }
 
 /** PostgreSQL hashes a label's OID. */

@@ -222,6 +222,20 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect((await migrate('hashed').ended).said).toContain(kind === 'postgres' ? 'hashes of enums' : '26 rows')
   })
 
+  test.runIf(kind === 'postgres')('a generated column may hold half a character', { timeout: LIMIT_MS }, async () => {
+    await run(source, 'postgres', "create database bytes template template0 encoding 'SQL_ASCII' locale 'C'")
+    await run(
+      source,
+      'bytes',
+      `create table people (name text primary key, initial text generated always as (left(name, 1)) stored);
+      insert into people values ('Émile')`,
+    )
+    const { code, said } = await migrate('bytes').ended
+    expect(said).toMatch(/differ from the source's in "?public"?\."?people"?: /)
+    expect(code).toBe(0)
+    expect(await run(target, 'bytes', 'table people')).toBe('Émile|É\n')
+  })
+
   test('NULL elements stay NULL where array_nulls is off', { timeout: LIMIT_MS }, async () => {
     const off = 'alter database nulls set array_nulls = off'
     await make('nulls', `create table t (a text[]); insert into t values ('{NULL,"NULL"}'); ${off}`)
