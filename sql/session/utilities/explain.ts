@@ -114,7 +114,14 @@ function planned(
     return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner }
   }
   if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
-  if ('CreateTableAsStmt' in node) return planned(session, node.CreateTableAsStmt.query!, statement, call, isRun)
+  if ('CreateTableAsStmt' in node) {
+    const query = node.CreateTableAsStmt.query!
+    const name = isRun && 'ExecuteStmt' in query ? query.ExecuteStmt.name : undefined
+    // The creation evaluates the arguments, which may have effects.
+    if (name !== undefined && preparedStatement(session, name).isQuery)
+      return { prepared: session.extended.preparedQuery(name), parameters: [], statement }
+    return planned(session, query, statement, call, isRun)
+  }
   if (!isQueryNode(node)) return undefined
   return { ...innerQuery(session, statement, node, call.parameters, !isRun), statement }
 }
@@ -148,7 +155,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
   let { prepared } = explained
   const instruments = new Instruments(options.buffers ? buffers : undefined)
   let executionMs: number | undefined
-  let insert: PreparedQuery | undefined
+  let insert: Explained | undefined
   if (options.analyze) {
     const started = performance.now()
     if ('CreateTableAsStmt' in inner)
@@ -161,9 +168,10 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
     else prepared = (await analyze(session, explained, instruments, call)).prepared
     executionMs = performance.now() - started
   } else lockTables(session, prepared, explained.parameters)
+  const { parameters } = insert ?? explained
   const whole = explainTree(
     { catalog: session.catalog, searchPath: session.searchPath },
-    shownPlan(session, insert ?? prepared, options.analyze ? instruments : undefined),
+    shownPlan(session, insert?.prepared ?? prepared, options.analyze ? instruments : undefined),
     prepared.query,
     {
       verbose: options.verbose,
@@ -172,7 +180,7 @@ async function explain(session: Backend, node: ExplainStmt, call: UtilityCall, s
           session.catalog,
           session.catalog.relation(table)!,
           tests,
-          (e) => (e.kind === 'const' ? e.value : e.kind === 'param' ? explained.parameters[e.index - 1] : undefined),
+          (e) => (e.kind === 'const' ? e.value : e.kind === 'param' ? parameters[e.index - 1] : undefined),
           session.context,
         ),
       searchEffort: (plan) => effortText(plan, session.catalog, session.server.vectors, session.settings.vector),
@@ -227,11 +235,11 @@ async function analyzeCreation(
   creation: Statement,
   instruments: Instruments,
   call: UtilityCall,
-): Promise<PreparedQuery | undefined> {
-  let insert: PreparedQuery | undefined
+): Promise<Explained | undefined> {
+  let insert: Explained | undefined
   const measured: UtilityCall['measured'] = async (statement, prepared, parameters) => {
     const run = await analyze(session, { statement, prepared, parameters }, instruments, call)
-    insert = run.prepared
+    insert = { statement, prepared: run.prepared, parameters }
     return run.tag
   }
   await utilityFor(creation.tag)!.run(session, creation, { ...call, measured })

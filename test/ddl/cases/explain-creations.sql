@@ -25,3 +25,9 @@ do $$ begin execute 'explain (analyze, format json, verbose) create table undone
 select max("?column?") from undone;
 rollback;
 select to_regclass('undone');
+-- The arguments of EXECUTE are evaluated once.
+create sequence s;
+prepare drawn(bigint) as select $1 as n;
+explain (analyze, costs off, timing off, summary off) create table once as execute drawn(nextval('s'));
+explain (analyze, costs off, timing off, summary off) create table unfilled as execute drawn(nextval('s')) with no data;
+select n, currval('s') from once;
