@@ -251,6 +251,10 @@ test('what sets or shows something of a session stays on the primary, also in fu
     create function choose(tenant text) returns text stable language plpgsql as $$ begin return set_config('app.tenant', tenant, false); end $$;
     create function enter(tenant text) returns text stable language sql as 'select choose(tenant)';
     create view entered as select enter('third');
+    create function standard(tenant text) returns text stable return choose(tenant);
+    create view inner_view as select * from enter('fifth');
+    create function of_view() returns text stable language sql as 'table INNER_VIEW';
+    create view outer_view as select of_view();
     create view my_statements as select name from pg_prepared_statements;
     create function my_count() returns int stable language sql as 'select count(*)::int from PG_PREPARED_STATEMENTS'`)
   await client.query("set alopex.read_from = 'replica'")
@@ -260,7 +264,10 @@ test('what sets or shows something of a session stays on the primary, also in fu
   for (const [sql, tenant] of [
     ["select choose('first')", 'first'],
     ["select enter('second')", 'second'],
+    ["select standard('fourth')", 'fourth'],
+    ['select of_view()', 'fifth'],
     ['table entered', 'third'],
+    ['table outer_view', 'fifth'],
   ] as const) {
     await client.query(sql)
     expect(await rowsOf(client, 'show app.tenant')).toEqual([[tenant]])

@@ -214,15 +214,18 @@ const holdsShared = (bodies: readonly string[], catalog: Catalog | undefined): b
     (code) => SHARED_STATEMENTS.test(code) || callsIn(code).some((name) => SHARED_FUNCTIONS.test(name)),
   )
 
-const isOwn = (name: string, catalog: Catalog | undefined): boolean =>
+/** `views`: the session's own ones so far, while they are being found. */
+const isOwn = (name: string, catalog: Catalog | undefined, views?: ReadonlySet<string>): boolean =>
   OWN_FUNCTIONS.test(name) ||
-  someCode(
-    bodiesOf(name, catalog),
-    catalog,
-    (code) =>
+  someCode(bodiesOf(name, catalog), catalog, (code) => {
+    const own = views ?? relationsOf(catalog!).own
+    return (
       callsIn(code).some((each) => OWN_FUNCTIONS.test(each)) ||
-      (code.toLowerCase().match(WORDS) ?? []).some((word) => OWN_RELATIONS.test(word)),
-  )
+      wordsIn(code).some((word) => OWN_RELATIONS.test(word) || own.has(word))
+    )
+  })
+
+const wordsIn = (code: string): string[] => (code.match(WORDS) ?? []).flatMap((word) => [word, word.toLowerCase()])
 
 const callsIn = (code: string): string[] =>
   [...code.matchAll(CALLS)].flatMap(([, name]) => [name!, name!.toLowerCase()])
@@ -260,11 +263,17 @@ function relationsOf(catalog: Catalog): Relations {
   if (known?.version !== catalog.version) {
     const writing = viewsCalling(catalog, mayWrite)
     const shared = writing.size === 0 ? writing : viewsCalling(catalog, isShared)
-    const own = viewsCalling(catalog, isOwn, OWN_RELATIONS)
+    const own = ownViews(catalog)
     const sequences = new Set([...catalog.relations()].filter(({ kind }) => kind === 'S').map(({ name }) => name))
     knownRelations.set(catalog, (known = { version: catalog.version, writing, shared, own, sequences }))
   }
   return known
+}
+
+/** A view's function may read another view: each round finds those one step further out. */
+function ownViews(catalog: Catalog, known: ReadonlySet<string> = new Set()): ReadonlySet<string> {
+  const found = viewsCalling(catalog, (name) => isOwn(name, catalog, known), OWN_RELATIONS)
+  return found.size > known.size ? ownViews(catalog, found) : known
 }
 
 /** The names of views that lock rows, call such a function or read such a relation, also through other views. */
