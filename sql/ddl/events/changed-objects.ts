@@ -192,12 +192,15 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
   const fates = fatesOf(changes).filter((fate) => fate.old !== undefined)
   const schemas = new Map<Oid, string>()
   for (const { kind, old } of fates) if (kind === 'namespace') schemas.set(old!.oid, (old as NamespaceRow).name)
+  const types = new Map<Oid, TypeRow>()
+  for (const { kind, old } of fates) if (kind === 'type') types.set(old!.oid, old as TypeRow)
+  const realSchemaOf = (namespace: Oid): string => editor.namespace(namespace)?.name ?? schemas.get(namespace) ?? ''
   const schemaOf = (namespace: Oid): string => {
-    const name = editor.namespace(namespace)?.name ?? schemas.get(namespace) ?? ''
+    const name = realSchemaOf(namespace)
     return name.startsWith('pg_temp_') ? 'pg_temp' : name
   }
   const typeOf = (type: Oid): string => {
-    const gone = fates.find((fate) => fate.kind === 'type' && fate.oid === type)?.old as TypeRow | undefined
+    const gone = types.get(type)
     if (gone === undefined) return formatType({ catalog: editor, searchPath: [] }, type, undefined, true)
     return gone.isArray ? `${typeOf(gone.element)}[]` : quoteQualified(schemaOf(gone.namespace), gone.name)
   }
@@ -252,7 +255,7 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
       add(CLASS.type, object, 'type', schema, name, shown)
     } else if (kind === 'function') {
       const fn = old as FunctionRow
-      const signature = `${quoteQualified(schemaOf(fn.namespace), fn.name)}(${fn.argTypes.map(typeOf).join(',')})`
+      const signature = `${quoteQualified(realSchemaOf(fn.namespace), fn.name)}(${fn.argTypes.map(typeOf).join(',')})`
       const type = fn.kind === 'p' ? 'procedure' : fn.kind === 'a' ? 'aggregate' : 'function'
       add(CLASS.function, object, type, schemaOf(fn.namespace), null, signature)
     } else if (kind === 'namespace') {

@@ -14,4 +14,8 @@ create operator "Sa".== (leftarg = text, rightarg = "Sa".mood, function = "Sa".s
 set client_min_messages = warning;
 drop schema "Sa" cascade;
 select * from heard order by 1;
+-- A temporary routine's schema has its number.
+create function pg_temp.brief() returns int language sql as 'select 1';
+drop function pg_temp.brief();
+select regexp_replace(identity, '[0-9]+', 'N') from heard where identity like '%brief%';
 drop event trigger hearing;
