@@ -2,18 +2,20 @@
  * Node.js itself loads the sources that tests import, from a copy without types. Vitest's own loader asks for each module apart, in
  * every test file, and puts a getter behind each imported name.
  *
- *     sql/parser/parser.ts → node_modules/.cache/stripped/sql/parser/parser.mjs, with a source map
+ *     sql/parser/parser.ts → node_modules/.cache/stripped/<checkout>/sql/parser/parser.mjs, with a source map
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { dirname, join, relative, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { crc32 } from 'node:zlib'
 import { type Plugin as BuildPlugin, build } from 'esbuild'
 import type { Plugin } from 'vitest/config'
 
 const { ROOT, writeWhole } = createRequire(import.meta.url)('../../server/bin/script-file.cjs')
-const COPY = join(ROOT, 'node_modules/.cache/stripped')
+/** Checkouts that share their node_modules must not test each other's sources. */
+const COPY = join(ROOT, 'node_modules/.cache/stripped', `${crc32(ROOT)}`)
 const FOLDERS = ['server', 'sql', 'storage', 'replication', 'cluster-cli']
 
 const sources = new Set(
