@@ -124,7 +124,7 @@ async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Prom
     if (value !== null) row = update(ddl, withColumn(row, { ...column, notNull: false, missing: { value } }))
   }
   if (column.notNull && !draft.constraints.some((each) => each.contype === 'CONSTR_PRIMARY')) {
-    await validateNotNull(ddl, row, column)
+    if (findColumn(row, column.name)!.missing === undefined) await validateNotNull(ddl, row, column)
     row = update(
       ddl,
       withColumn(current(ddl, table.oid), { ...findColumn(current(ddl, table.oid), column.name)!, notNull: true }),
@@ -435,20 +435,22 @@ function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expressi
   return !(e.kind === 'var' && e.column === before.number)
 }
 
-const isLonger = (from: number, to: number): boolean => to >= from
+const isLonger = (from: number, to: number): boolean => from >= 0 && to >= from
+const SECOND_DIGITS_MAX = 6
+const isFiner = (from: number, to: number): boolean => to === SECOND_DIGITS_MAX || isLonger(from, to)
 /** The functions that apply a type's modifier, by pg_proc.oid: whether a change of it leaves each value as it is. */
 const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new Map([
   [669, isLonger], // varchar
   [1687, isLonger], // varbit
-  [1961, isLonger], // timestamp
-  [1967, isLonger], // timestamptz
-  [1968, isLonger], // time
-  [1969, isLonger], // timetz
-  [1703, (from, to) => to >= from && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
+  [1961, isFiner], // timestamp
+  [1967, isFiner], // timestamptz
+  [1968, isFiner], // time
+  [1969, isFiner], // timetz
+  [1703, (from, to) => isLonger(from, to) && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
 ])
 
 function isWidening({ function: applied, args: [value], typmod }: Call): boolean {
-  return value !== undefined && value.typmod >= 0 && WIDENS.get(applied)?.(value.typmod, typmod) === true
+  return value !== undefined && WIDENS.get(applied)?.(value.typmod, typmod) === true
 }
 
 const FIXED_USES: ReadonlyMap<Oid, string> = new Map([
