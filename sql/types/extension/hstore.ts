@@ -5,6 +5,7 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { insufficientData, sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
+import { concatenate } from '../json/change.ts'
 import { jsonb, makeObject, parseTree, printNode, quoteJson } from '../json/node.ts'
 import { domainCheck } from '../json/populate.ts'
 import { readNode, writeNode } from '../json/stored.ts'
@@ -21,11 +22,7 @@ export const pairsOf = (value: Value): Pairs => (value as Jsonb).root as Pairs
 
 type Pair = readonly [string, string | null]
 
-function store(pairs: readonly Pair[]): Jsonb {
-  const first = new Map<string, string | null>()
-  for (const [key, value] of pairs) if (!first.has(key)) first.set(key, value)
-  return jsonb(makeObject([...first]))
-}
+const store = (pairs: readonly Pair[]): Jsonb => jsonb(makeObject(pairs.toReversed()))
 /** Some of a store's pairs, still in order. */
 const kept = (value: Jsonb, keeps: (key: string, value: string | null) => boolean): Jsonb =>
   jsonb(new Map([...pairsOf(value)].filter(([key, text]) => keeps(key, text))))
@@ -289,7 +286,7 @@ export const HSTORE_FUNCTIONS: FunctionTable = {
   hstore_delete_hstore: scalar((value: Jsonb, given: Jsonb) =>
     kept(value, (key, text) => pairsOf(given).get(key) !== text),
   ),
-  hstore_concat: scalar((a: Jsonb, b: Jsonb) => store([...pairsOf(b), ...pairsOf(a)])),
+  hstore_concat: scalar(concatenate),
   hstore_contains: scalar(contains),
   hstore_contained: scalar((inner: Jsonb, outer: Jsonb) => contains(outer, inner)),
   hstore_from_text: scalar((key: string | null, value: string | null) => (key === null ? null : store([[key, value]]))),
