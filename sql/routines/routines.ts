@@ -35,7 +35,29 @@ export function* runFunction(
   yield* inStretches(session, row, run(session, row, call, args)) as Generator<Value, void, undefined>
 }
 
-export const callFunction = (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value =>
+interface Answer {
+  readonly args: readonly Value[]
+  readonly value: Value
+  readonly statementTimestamp: unknown
+  readonly settingChanges: unknown
+}
+const constantAnswers = new WeakMap<CallInfo, Answer>()
+
+/** The planner cannot compute `normalize('Ab')`, which may read tables. So it runs for a statement's first row alone. */
+export function callFunction(session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value {
+  if (call.isConstant !== true) return called(session, fn, call, args)
+  const { statementTimestamp, settingChanges } = session.context
+  const known = constantAnswers.get(call)
+  const isFresh = known?.statementTimestamp === statementTimestamp && known.settingChanges === settingChanges
+  // It keeps its place among the calls of an evaluation that is repeated.
+  if (isFresh && args.every((arg, i) => Object.is(arg, known.args[i])))
+    return answered(session, () => firstValue([known.value])) as Value
+  const value = called(session, fn, call, args)
+  constantAnswers.set(call, { args, value, statementTimestamp, settingChanges: session.context.settingChanges })
+  return value
+}
+
+const called = (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value =>
   answered(session, () => {
     const row = session.catalog.function(fn)
     if (row?.language !== LANGUAGE.plpgsql) return firstValue(runFunction(session, fn, call, args))

@@ -56,6 +56,8 @@ export interface CallInfo {
   readonly variadic: boolean
   /** True when the first argument is a column: its value comes as it was stored (pg_column_size). */
   readonly ofColumn?: boolean
+  /** True when PostgreSQL would make the call once, while it plans. */
+  readonly isConstant?: boolean
   /** The output columns of a call in FROM whose function returns record: its column definition list (json_to_record). */
   readonly columns?: readonly { readonly name: string; readonly type: Oid; readonly typmod: number }[]
   readonly context: CallContext

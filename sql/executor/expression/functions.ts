@@ -43,6 +43,8 @@ export interface CallSite {
   readonly variadic: boolean
   /** Whether the first argument is a column as it was stored. */
   readonly ofColumn: boolean
+  /** An immutable function, of constants and parameters. */
+  readonly isConstant: boolean
 }
 
 interface Typed {
@@ -70,6 +72,7 @@ export function callSite(
     returnType,
     variadic,
     ofColumn: args[0]?.kind === 'column' || args[0]?.kind === 'outer',
+    isConstant: row.volatility === 'i' && args.every(({ kind }) => kind === 'const' || kind === 'param'),
   }
 }
 
@@ -294,6 +297,7 @@ export const callInfo = (site: CallSite, context: CallContext): CallInfo => ({
   returnType: site.returnType,
   variadic: site.variadic,
   ofColumn: site.ofColumn,
+  isConstant: site.isConstant,
   context,
 })
 
