@@ -585,8 +585,12 @@ function bindJoin(b: BindContext, scope: Scope, node: JoinExpr, binders: FromBin
     equalities.push(coerceToBoolean(b, equality, 'JOIN/USING'))
     const lc = coerceToCommon(b, l, common, 'JOIN/USING')
     const rc = coerceToCommon(b, r, common, 'JOIN/USING')
+    // Of 1 and 1.0, an inner join shows the one that needs no conversion.
+    const isRight =
+      type === 'right' ||
+      (type === 'inner' && common === OID.numeric && l.type !== common && r.type === common && r.typmod < 0)
     const expression: Expression =
-      type === 'full' ? { kind: 'coalesce', args: [lc, rc], type: common, typmod: -1 } : type === 'right' ? rc : lc
+      type === 'full' ? { kind: 'coalesce', args: [lc, rc], type: common, typmod: -1 } : isRight ? rc : lc
     merged.push({ name, expression })
   }
   let on: Expression | undefined
