@@ -25,6 +25,9 @@ const TARGET = 100
 const SAMPLE_PER_TARGET = 300
 /** Rows for which an expression is computed. */
 const COMPUTED_ROWS = 5000
+/** A document takes long to make, and all that counts of it is the histogram's hundred. */
+const COMPUTED_DOCUMENTS = 300
+const ESTIMATED_METHODS: ReadonlySet<string> = new Set(['btree', 'hash', 'gin', 'gist', 'spgist'])
 /** Wider values are counted, but not written into the catalog. Searches in documents are estimated by trying them on the others. */
 const SHOWN_BYTES_MAX = 32 << 10
 
@@ -70,7 +73,7 @@ export async function analyzeTable(ddl: Ddl, table: RelationRow, only: readonly 
 const indexedExpressions = ({ editor }: Ddl, table: RelationRow): Expression[] =>
   table.indexes
     .map((oid) => editor.relation(oid)!.index!)
-    .filter(({ method, predicate }) => method === 'btree' && predicate === undefined)
+    .filter(({ method, predicate }) => ESTIMATED_METHODS.has(method) && predicate === undefined)
     .flatMap(({ keys }) => keys.flatMap((key) => key.expression ?? []))
     .filter(({ type }) => type < FIRST_USER_OID)
 
@@ -85,8 +88,9 @@ function valuesOf(
   const read = nodesOf(e).flatMap((node) => (node.kind === 'var' ? placeOf(node.column) : []))
   if (read.includes(-1)) return undefined
   const rows = sample.filter((row) => read.every((place) => row[place] !== undefined))
+  const wanted = ddl.editor.type(e.type).name === 'tsvector' ? COMPUTED_DOCUMENTS : COMPUTED_ROWS
   const values: Value[] = []
-  for (let at = 0; at < rows.length; at += Math.ceil(rows.length / COMPUTED_ROWS)) {
+  for (let at = 0; at < rows.length; at += Math.ceil(rows.length / wanted)) {
     const given = replaceVars(e, (_, column, { type, typmod }) => ({
       kind: 'const',
       value: rows[at]![placeOf(column)]!,

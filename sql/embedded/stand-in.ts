@@ -299,7 +299,7 @@ export class StandIn implements Asker {
     }
     if (kept === undefined) {
       // More literals may have been seen to vary since.
-      if (known?.offer.places!.fixed.join() !== offer.places.fixed.join())
+      if (known?.offer.places?.fixed.join() !== offer.places.fixed.join())
         this.#shapes.set(shape!.key, (known = { offer, variants: new Map() }))
       known.variants.set(fixedText(offer.places, shape!), statement)
     }

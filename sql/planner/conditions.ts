@@ -1,6 +1,6 @@
 /** Conditions taken apart and put together, and what they read: for every stage of planning. */
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
-import type { Catalog, OperatorRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow, OperatorRow } from '../catalog/catalog.ts'
 import type { Expression } from '../plan/expression.ts'
 import { forEachChild, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
@@ -57,13 +57,14 @@ export function callsVolatile(level: Level, tree: unknown): boolean {
 }
 
 /** What it does with this level's columns succeeds for all their values. */
-export const neverFails = (catalog: Catalog, e: Expression): boolean =>
+export const neverFails = (catalog: Catalog, e: Expression, isTotal = isLeakproof): boolean =>
   !some(e, (node) => {
     if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
     // A domain has checks.
     if (node.kind === 'relabel') return catalog.baseType(node.type) !== node.type
-    return (node.kind !== 'call' && node.kind !== 'any-array') || catalog.function(node.function)?.leakproof !== true
+    return (node.kind !== 'call' && node.kind !== 'any-array') || !isTotal(catalog.function(node.function))
   })
+const isLeakproof = (row: FunctionRow | undefined): boolean => row?.leakproof === true
 const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'and', 'or', 'not', 'is-null', 'boolean-test'])
 
 /** Whether it has a subquery that reads this level's rows. */
@@ -77,6 +78,14 @@ export const runsForEachRow = (e: Expression): boolean =>
 /** The parts of a condition that must all hold. */
 export const conjuncts = (e: Expression | undefined): Expression[] =>
   e === undefined ? [] : e.kind === 'and' ? e.args.flatMap(conjuncts) : [e]
+
+/** To a filter NULL is as good as false: `a = NULL OR b = 5`, of a parameter that was left out, is `b = 5`. */
+export function withoutNullAlternatives(e: Expression): Expression {
+  if (e.kind !== 'and' && e.kind !== 'or') return e
+  const isVoid = (arg: Expression): boolean => e.kind === 'or' && arg.kind === 'const' && arg.value === null
+  const args = e.args.map(withoutNullAlternatives).filter((arg) => !isVoid(arg))
+  return args.length === 0 ? e : args.length === 1 ? args[0]! : { ...e, args }
+}
 
 /**
  * The conditions on a view and those inside it, each in their order. A cast outside comes after the test inside that it counts on, as
@@ -104,15 +113,36 @@ export function guardsFirst(catalog: Catalog, conditions: readonly Expression[])
   const isSafe = (e: Expression): boolean => {
     const isMatch = e.kind === 'call' && MATCHES.has(e.function) && e.args[1]!.kind === 'const'
     const asked = isMatch ? e.args[0]! : e
-    const mayFailAlone = (node: Expression) =>
-      node.kind !== 'const' && node.kind !== 'param' && relationsIn(node).size === 0
-    return neverFails(catalog, asked) && !some(asked, mayFailAlone)
+    return neverFails(catalog, asked, takesAllValues) && !some(asked, mayFailAlone)
   }
   const first = conditions.findIndex((e) => workOf(e) > 1 && !isSafe(e))
   if (first < 0) return conditions
   const rest = conditions.slice(first)
   const ahead = new Set(rest.filter((e) => workOf(e) < workOf(rest[0]!) && isSafe(e)))
   return [...conditions.slice(0, first), ...ahead, ...rest.filter((e) => !ahead.has(e))]
+}
+
+const NOW = 1299
+const mayFailAlone = (node: Expression) =>
+  node.kind !== 'const' &&
+  node.kind !== 'param' &&
+  node.kind !== 'sql-value' &&
+  !(node.kind === 'call' && node.function === NOW) &&
+  relationsIn(node).size === 0
+
+/** These are not called leakproof, but fail for no value. */
+const TOTAL = /^(numeric_(eq|ne|lt|le|gt|ge)|(enum|citext)_(eq|ne)|jsonb_(object_field(_text)?|contains|exists))$/
+const takesAllValues = (row: FunctionRow | undefined): boolean =>
+  isLeakproof(row) || (row !== undefined && row.body === undefined && TOTAL.test(row.name))
+
+/** The conditions that are asked even before these guards of row-level security: they cost less, and tell nothing of a row. */
+export function aheadOfGuards(
+  catalog: Catalog,
+  conditions: readonly Expression[],
+  guards: readonly Expression[],
+): Expression[] {
+  if (!guards.some((e) => workOf(e) >= USERS_CALL || runsForEachRow(e))) return []
+  return conditions.filter((e) => workOf(e) < USERS_CALL && neverFails(catalog, e) && !some(e, mayFailAlone))
 }
 
 /** In calls of built-in functions. */

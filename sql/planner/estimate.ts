@@ -15,7 +15,7 @@ import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
 import { OID } from '../types/oids.ts'
 import { type ArrayValue, Numeric, type Value } from '../types/value.ts'
-import { rebase, relationsIn } from './conditions.ts'
+import { rebase, relationsIn, runsForEachRow } from './conditions.ts'
 import type { TableSizes } from './level.ts'
 import { rowsWhenNew } from './scan/new-table.ts'
 import { valuesInCatalog } from './scan/system-tables.ts'
@@ -382,7 +382,10 @@ export function createEstimator(
           const sides = [left, right].filter(
             (e, at, both) => !isGuessed(e) || !columnStatistics(both[1 - at]!, relations),
           )
-          return Math.max(0.0001, present) / Math.max(1, ...sides.map((e) => distinctOf(e, relations)))
+          const share = Math.max(0.0001, present) / Math.max(1, ...sides.map((e) => distinctOf(e, relations)))
+          // at = (SELECT max(at) … WHERE k = a.k) is no coincidence: it holds once in each group.
+          const isOfOwnRow = call !== undefined && relationsIn(call).size === 1 && runsForEachRow(call)
+          return isOfOwnRow ? Math.max(share, EQUAL) : share
         }
         return equality(column, other, relations)
       }

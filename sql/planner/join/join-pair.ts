@@ -386,7 +386,8 @@ function keyedJoin(
     on: conjunction(keys.rest.map((e) => c.level.lower(e, both, slotOf))),
     nullAware,
   } as const
-  const startup = kind === 'hash-join' ? costOf(inner) : 0
+  const startup =
+    kind === 'hash-join' ? costOf(inner) : outer.plan.estimate.startupCost + inner.plan.estimate.startupCost
   return pathOf(node, joinedEntries({ ...pair, inner }), pair.rows, startup, cost, pair.relations, order)
 }
 

@@ -6,6 +6,7 @@
  *     NOT a > 5               a <= 5
  *     ip << '10.0.0.0/8'      ip >= '10.0.0.0/8' AND ip <= '10.255.255.255'
  *     real_column > 0.1       real_column >= 0.1::real
+ *     id::bigint = 5          id = 5                                  as JOIN … USING and ORMs write it
  *     done, NOT done          done = true, done = false
  */
 
@@ -35,6 +36,9 @@ const NETS: Readonly<Record<number, 0 | 1>> = { 927: 1, 928: 1, 929: 0, 930: 0 }
 const [NETWORK, BROADCAST, SET_MASKLEN] = [oid(683), oid(698), oid(605)]
 const [INET_FROM, INET_UP_TO] = [oid(1206), oid(1204)]
 
+/** int4(int2), int8(int4) and int8(int2). */
+const WIDENINGS: ReadonlySet<number> = new Set([313, 481, 754])
+
 /** By strategy: <=, = or >=, since rounding may make a bound equal. */
 const OF_REALS = { 1: oid(624), 2: oid(624), 3: oid(620), 4: oid(625), 5: oid(625) } as const
 
@@ -43,6 +47,9 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
     const row = operator !== undefined && catalog.btreeStrategy(operator) ? catalog.operator(operator) : undefined
     return row === undefined ? [] : [comparison(row, ...args)]
   }
+  const builtIn = (name: string, left: Oid, right: Oid): Oid | undefined =>
+    catalog.operatorsByName(name).find((row) => row.left === left && row.right === right && row.owner === undefined)
+      ?.oid
   const is = (arg: Expression, value: boolean): Expression[] =>
     arg.kind === 'var' ? compared(BOOLEAN_EQUAL, arg, constant(value, OID.bool)) : []
   switch (e.kind) {
@@ -59,10 +66,7 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
         : is(e.arg, false)
     case 'row-compare': {
       const first = catalog.btreeStrategy(e.operators[0]!) && catalog.operator(e.operators[0]!)
-      const orEqual = catalog
-        .operatorsByName(`${e.op[0]}=`)
-        .find(({ left, right, owner }) => left === first?.left && right === first.right && owner === undefined)
-      return compared(orEqual?.oid, e.left[0]!, e.right[0]!)
+      return compared(first && builtIn(`${e.op[0]}=`, first.left, first.right), e.left[0]!, e.right[0]!)
     }
     case 'call': {
       const net = NETS[e.function]
@@ -79,6 +83,10 @@ export function impliedBounds(catalog: Catalog, e: Expression): Expression[] {
           ...compared(INET_UP_TO, address, last),
         ]
       }
+      const narrow = e.args.map((arg) => (arg.kind === 'call' && WIDENINGS.has(arg.function) ? arg.args[0]! : arg))
+      const own = e.operator !== undefined && narrow.some((arg, i) => arg !== e.args[i]) && catalog.operator(e.operator)
+      if (own && own.owner === undefined && narrow.length === 2)
+        return compared(builtIn(own.name, narrow[0]!.type, narrow[1]!.type), ...narrow)
       const [real, double] = e.args
       const strategy = real?.type === OID.float4 && e.operator ? catalog.btreeStrategy(e.operator)?.strategy : undefined
       if (strategy !== undefined && double?.kind === 'const' && double.type === OID.float8 && double.value !== null)

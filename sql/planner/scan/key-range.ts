@@ -9,7 +9,7 @@ import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import { hasByteEquality, hasKeyOrder, isLooseRow, keyHasEquality, namedRow } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
-import { commonCollation } from '../../plan/collation.ts'
+import { CONFLICT, commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
 import { sameExpression, stripRelabel } from '../../plan/walk.ts'
@@ -162,7 +162,21 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     }
     if (isHash) return undefined
     const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type))
+    // What follows from a bound is no rival of it.
+    const isEcho = ({ source }: ColumnCondition) =>
+      exact.some((other) => other.source !== source && other.source === origins.get(source))
+    const rivals = exact.length > 1 && applies('tightest-bound') ? exact.filter((each) => !isEcho(each)) : []
+    const [ofLower, ofUpper] = [rivals.filter((each) => each.strategy > 3), rivals.filter((each) => each.strategy < 3)]
+    const together = (list: readonly ColumnCondition[]): RangeBound | undefined => {
+      const tightest = tightestAtRunTime(list)
+      if (tightest !== undefined) for (const { source } of list) use(source, false)
+      return tightest && { expression: outerOnly(tightest), inclusive: true }
+    }
+    lower = together(ofLower)
+    upper = together(ofUpper)
+    const loose = [...looserConstants(catalog, ofLower), ...looserConstants(catalog, ofUpper)]
     for (const match of [...exact, ...ofOtherTime]) {
+      if (loose.includes(match)) continue
       const { strategy, value, source } = match
       const [isLower, isUpper] = [strategy >= 3 && lower === undefined, strategy <= 3 && upper === undefined]
       if (!isLower && !isUpper) continue
@@ -201,6 +215,30 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     held: r.estimator.share(predicate, r.relations),
     share: r.estimator.share([...asked, ...beside], r.relations),
   }
+}
+
+/** These two are of the bounds at one end of a column: a filter by date and a page's cursor, say. Any of them is a right one. */
+function tightestAtRunTime(bounds: readonly ColumnCondition[]): Expression | undefined {
+  const args = bounds.map(({ value }) => value)
+  if (args.every((e) => e.kind === 'const') || args.every((e) => sameExpression(e, args[0]))) return undefined
+  const type = typeOfAll(args)
+  return type && { kind: 'min-max', op: bounds[0]!.strategy > 3 ? 'greatest' : 'least', args, type, typmod: -1 }
+}
+
+function looserConstants(catalog: Catalog, bounds: readonly ColumnCondition[]): readonly ColumnCondition[] {
+  const values = bounds.flatMap(({ value: e }) => (e.kind === 'const' && e.value !== null ? [e.value] : []))
+  const type = values.length > 1 && values.length === bounds.length && typeOfAll(bounds.map(({ value }) => value))
+  const compare = type ? catalog.type(type).compare : undefined
+  if (compare === undefined) return []
+  const sign = bounds[0]!.strategy > 3 ? 1 : -1
+  const tightest = values.reduce((best, value) => (sign * compare(value, best) > 0 ? value : best))
+  return bounds.filter((_, i) => compare(values[i]!, tightest) !== 0)
+}
+
+function typeOfAll(values: readonly Expression[]): Oid | undefined {
+  if (commonCollation(values) === CONFLICT) return undefined
+  if (values.every(({ type }) => type === values[0]!.type)) return values[0]!.type
+  return values.every(({ type }) => INTEGERS.has(type)) ? OID.int8 : undefined
 }
 
 export interface ColumnCondition {

@@ -9,11 +9,11 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import { membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
-import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
+import type { FromItem, OrderKey, Query, Relation, Target } from '../../plan/query.ts'
 import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { callsVolatile, guardsFirst, isVolatile } from '../conditions.ts'
+import { aheadOfGuards, callsVolatile, guardsFirst, isVolatile, withoutNullAlternatives } from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -32,6 +32,7 @@ import { Subqueries } from '../scan/subquery.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
+import { hashingPays } from '../subqueries/hash-or-probe.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
@@ -92,11 +93,13 @@ export function planRows(
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
   const pulled = pullUpLockedLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
   const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, havingAsWhere(level, pulled)))
-  const folded = flat.where === undefined ? flat : { ...flat, where: level.shared.fold(flat.where) }
+  const folded =
+    flat.where === undefined ? flat : { ...flat, where: withoutNullAlternatives(level.shared.fold(flat.where)) }
   const joined = pullUpSublinks(level, withAnswers(level, folded))
-  const query = hashExists(level, joined.query)
+  const pays = hashingPays(level, estimator, joined)
+  const query = hashExists(level, joined.query, pays)
   const semis = semisWithAnswers(level, joined.semis)
-  const conditions = joined.conditions.map((e) => hashExistsIn(level, e))
+  const conditions = joined.conditions.map((e) => hashExistsIn(level, e, pays))
   const extra = extraOf(query)
   const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
     const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
@@ -113,10 +116,14 @@ export function planRows(
     relations: query.relations,
     ...(prefers === undefined ? {} : { prefers }),
     scan: (relation, written, available, slotOf, guards) => {
-      const own = guardsFirst(level.shared.catalog, written)
+      const ahead = aheadOfGuards(level.shared.catalog, written, guards)
+      const own = guardsFirst(
+        level.shared.catalog,
+        written.filter((e) => !ahead.includes(e)),
+      )
       const spell = (list: readonly Expression[]): readonly Expression[] =>
         used.get(relation)?.has(0) ? list.map((e) => spellRow(level, query, relation, e, rows)) : list
-      const first = spell(guards)
+      const first = spell([...ahead, ...guards])
       return scanPaths(
         level,
         estimator,
@@ -212,10 +219,25 @@ const lockKeys = (query: Query): Expression[] =>
     typmod: -1,
   }))
 
+/** `ORDER BY CASE WHEN 'day' = 'name' THEN name END, CASE WHEN 'day' = 'day' THEN day END` is an order that an index may have. */
+function withoutConstantKeys({ shared }: Level, query: Query): Query {
+  const mayFold = ({ target }: OrderKey) => ['case', 'const'].includes(query.targets[target]!.expression.kind)
+  const keys = query.orderBy.filter(mayFold).map(({ target }) => target)
+  if (keys.length === 0 || isGrouped(query) || !isPlainRows(query) || !shared.applies('drop-constant-keys'))
+    return query
+  const targets = query.targets.map((each, at) =>
+    keys.includes(at) ? { ...each, expression: shared.fold(each.expression) } : each,
+  )
+  const orderBy = query.orderBy.filter(({ target }) => targets[target]!.expression.kind !== 'const')
+  return orderBy.length === 0 ? query : { ...query, targets, orderBy }
+}
+
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, given)))),
+    withKeysApart(
+      numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, withoutConstantKeys(level, given)))),
+    ),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )

@@ -38,6 +38,7 @@ import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
+import { hasIndexOn, type Pays } from './hash-or-probe.ts'
 import { withCtesInlined } from './inline-ctes.ts'
 
 /** A subquery that is nothing but FROM, WHERE and targets. */
@@ -263,13 +264,14 @@ export function lowerOuter(query: Query, base: number): Query {
 }
 
 /**
- * EXISTS that stays a subplan: when it depends on the outer row by equalities alone, and no index answers them, it is an IN
+ * EXISTS that stays a subplan: when it depends on the outer row by equalities alone, and no index answers them more cheaply, it is an IN
  * whose rows are hashed once. (EXISTS is never NULL: hence IS TRUE.)
  */
-export const hashExistsIn = (level: Level, e: Expression): Expression => rewrite(e, (node) => existsToAny(level, node))
+export const hashExistsIn = (level: Level, e: Expression, pays: Pays): Expression =>
+  rewrite(e, (node) => existsToAny(level, node, pays))
 
-export function hashExists(level: Level, query: Query): Query {
-  const rewriteIn = (e: Expression): Expression => hashExistsIn(level, e)
+export function hashExists(level: Level, query: Query, pays: Pays): Query {
+  const rewriteIn = (e: Expression): Expression => hashExistsIn(level, e, pays)
   const rewriteFrom = (item: FromItem): FromItem =>
     item.kind === 'relation'
       ? item
@@ -293,10 +295,19 @@ export function hashExists(level: Level, query: Query): Query {
 function forExists(level: Level, query: Query): Query {
   const count = query.limit && level.shared.fold(query.limit)
   const limit = count?.kind === 'const' && Number(count.value ?? 1) > 0 ? undefined : query.limit
-  return { ...query, targets: [], orderBy: [], distinct: { kind: 'none' }, limit, withTies: false }
+  const groupsMatter = query.hasAggregates || (query.having ?? query.groupingSets) !== undefined
+  return {
+    ...query,
+    targets: [],
+    groupBy: groupsMatter ? query.groupBy : [],
+    orderBy: [],
+    distinct: { kind: 'none' },
+    limit,
+    withTies: false,
+  }
 }
 
-function existsToAny(level: Level, e: Expression): Expression {
+function existsToAny(level: Level, e: Expression, pays: Pays): Expression {
   if (e.kind !== 'subquery' || e.link.kind !== 'exists' || !level.shared.applies('hash-exists')) return e
   const inner = e.query
   const bare = forExists(level, inner)
@@ -306,12 +317,20 @@ function existsToAny(level: Level, e: Expression): Expression {
   for (const each of conjuncts(inner.where)) {
     const pair = equalityAcross(level, each)
     if (pair === undefined) rest.push(each)
-    else if (each.kind === 'call' && each.args.some((side) => isInner(side) && hasIndexOn(level, inner, side))) return e
     else pairs.push(pair)
   }
   if (pairs.length === 0) return e
   const left: Query = { ...bare, where: undefined }
   if (readsOutside([left.from, left.relations, rest], 0) || callsVolatile(level, rest)) return e
+  if (
+    pairs.some((pair) => hasIndexOn(level, inner, pair.inner)) &&
+    !pays(
+      e,
+      pairs.map((pair) => pair.inner),
+      rest,
+    )
+  )
+    return e
   const targets = pairs.map(
     (pair): Target => ({ name: '', expression: pair.inner, junk: false, tableOid: oid(0), columnNumber: 0 }),
   )
@@ -379,17 +398,6 @@ export function readsOutside(tree: unknown, depth: number): boolean {
   if (leveled && typeof node.level === 'number' && node.level > depth) return true
   const here = node.command !== undefined && node.relations !== undefined ? depth + 1 : depth
   return Object.values(tree).some((value) => readsOutside(value, here))
-}
-
-function hasIndexOn(level: Level, query: Query, e: Expression): boolean {
-  const column = e.kind === 'relabel' ? e.arg : e
-  if (column.kind !== 'var') return false
-  const relation = query.relations[column.relation]
-  const row = relation?.kind === 'table' ? level.shared.catalog.relation(relation.oid) : undefined
-  return (
-    row?.indexes.some((index) => level.shared.catalog.relation(index)?.index?.keys[0]?.column === column.column) ===
-    true
-  )
 }
 
 /** EXISTS and IN among WHERE's conditions become joins; the query's relations grow by those of the subqueries. */

@@ -94,10 +94,14 @@ export function havingAsWhere(level: Level, query: Query): Query {
   return early.length === 0 ? query : { ...query, where: early.reduce(conjoined, query.where), having }
 }
 
-/** The same rows in an order of its targets; undefined: it has one of its own, or an order would choose other rows. */
+/** The same rows in an order of its targets; undefined: it has another of its own, or an order would choose other rows. */
 export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefined {
-  if (query.command !== 'select' || query.orderBy.length > 0 || query.limit !== undefined || query.offset !== undefined)
-    return undefined
+  if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined) return undefined
+  const isOwn = ({ target, descending, nullsFirst }: OrderKey, at: number): boolean => {
+    const own = query.orderBy[at]
+    return own?.target === target && own.descending === descending && own.nullsFirst === nullsFirst
+  }
+  if (query.orderBy.length > 0) return query.distinct.kind === 'on' && keys.every(isOwn) ? query : undefined
   if (query.distinct.kind === 'on' || query.hasSetReturning || query.windows.length > 0) return undefined
   return { ...query, orderBy: keys }
 }

@@ -84,3 +84,39 @@ test('what may fail is not asked behind a barrier, where it would tell of hidden
   )
   expect(rows).toContain('0')
 })
+
+test('the first page of the latest rows of their groups is not sorted', async () => {
+  const latest = 'id = (SELECT max(id) FROM orders WHERE customer = a.customer)'
+  expect((await without('', `SELECT day FROM orders a WHERE ${latest} ORDER BY day DESC LIMIT 1`)).plan).not.toContain(
+    'Sort',
+  )
+})
+
+test('a first page does not wait for all groups of a view that it is joined with', async () => {
+  await database.ask(`CREATE TABLE visit AS SELECT i % 6000 AS customer, i AS day FROM generate_series(1, 30000) i;
+    CREATE INDEX ON visit (customer, day); ANALYZE visit`)
+  const view = '(SELECT DISTINCT ON (customer) * FROM visit ORDER BY customer, day) x'
+  const { plan } = await without(
+    '',
+    `SELECT x.day FROM orders c LEFT JOIN ${view} ON x.customer = c.id ORDER BY c.id LIMIT 2`,
+  )
+  expect(plan).toContain('Index Cond: (customer = c.id)')
+  expect((await without('', `SELECT * FROM ${view} WHERE day > 1 ORDER BY customer LIMIT 2`)).plan).not.toContain(
+    'Sort',
+  )
+})
+
+test("ANALYZE tells common words of a GIN index's expression from rare ones", async () => {
+  await database.ask(`CREATE TABLE note AS SELECT i AS id, 'common w' || i AS body FROM generate_series(1, 3000) i;
+    CREATE INDEX ON note (id); CREATE INDEX ON note USING gin (to_tsvector('simple', body)); ANALYZE note`)
+  const search = (word: string) =>
+    without('', `SELECT id FROM note WHERE to_tsvector('simple', body) @@ '${word}' ORDER BY id LIMIT 5`)
+  expect((await search('common')).plan).not.toContain('Bitmap')
+  expect((await search('w7')).plan).toContain('Bitmap')
+})
+
+test('an alternative that is NULL does not hide an index', async () => {
+  expect((await without('', 'SELECT day FROM orders WHERE total = NULL OR id = 5')).plan).toContain(
+    'Index Cond: (id = 5)',
+  )
+})
