@@ -65,9 +65,25 @@ export function unsharedBytes(row: Row, neighbour: Row | undefined): number {
 export const ownBytes = (batch: RowBatch, before?: Row): number =>
   sampled(batch, (row, at) => unsharedBytes(row, at > 0 ? batch[at - 1] : (batch[1] ?? before)))
 
+/** In a shorter batch, what all rows share is still much for each. */
+const SHARING_ROWS_MIN = 128
+
+/** What `rowBytes` counts in each row for an array that all of them have. */
+function commonBytes(batch: RowBatch): number {
+  if (batch.length < SHARING_ROWS_MIN) return 0
+  let bytes = 0
+  batch[0]!.forEach((value, i) => {
+    if (value instanceof ArrayValue && batch.every((row) => row[i] === value)) bytes += valueBytes(value)
+  })
+  return bytes * (batch.length - 1)
+}
+
 /** Of a single row it is not known what it shares. */
 export const batchBytes = (batch: RowBatch): number =>
-  Math.max(sampled(batch, rowBytes), (batch.length > 1 ? isHeapTight() : isHeapScarce()) ? ownBytes(batch) : 0)
+  Math.max(
+    sampled(batch, rowBytes) - commonBytes(batch),
+    (batch.length > 1 ? isHeapTight() : isHeapScarce()) ? ownBytes(batch) : 0,
+  )
 
 const BATCH_BYTES = 4 << 20
 /** Whether a batch in the making is to be handed on: it has `rows`, or too many that are as wide as its last. */

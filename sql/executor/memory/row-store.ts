@@ -34,7 +34,8 @@ export class RowStore {
     if (this.#file === undefined && (this.#batches.length + 1) % UNCHECKED_BATCHES === 0) checkHeap()
     this.count += batch.length
     this.#bytes += batchBytes(batch)
-    if (this.#file === undefined && this.#bytes <= this.#x.workMemBytes) this.#batches.push(batch)
+    // A file would give a single row back whole, each time.
+    if (this.#file === undefined && (this.#bytes <= this.#x.workMemBytes || this.count === 1)) this.#batches.push(batch)
     else for (const row of batch) this.#write(row)
   }
   /** In place of `add`, where rows stay in memory for as long as the heap has room. Not beside a reader. Answers the row's place. */

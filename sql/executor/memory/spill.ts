@@ -37,6 +37,7 @@ import {
 import type { Counters } from '../counters.ts'
 import { returnRow } from '../expression/row-source.ts'
 import { BATCH_ROWS, type Execution, type MutableRow, type RowBatch } from '../operator.ts'
+import { SharedValues, WIDE_BYTES } from './shared-values.ts'
 
 const TAG = {
   null: 0,
@@ -66,6 +67,7 @@ const TAG = {
   figure: 24,
   storedJsonb: 25,
   uuid: 26,
+  shared: 27,
 } as const // prettier-ignore
 const SPECIALS = [undefined, 'NaN', 'Infinity', '-Infinity'] as const
 
@@ -78,13 +80,18 @@ const LOOP_BYTES_MAX = 256
 
 const viewOf = ({ buffer, byteOffset, length }: Buffer): DataView => new DataView(buffer, byteOffset, length)
 
+const mayBeWide = (v: Node): v is string | Jsonb | ArrayValue =>
+  typeof v === 'string' ? v.length >= WIDE_BYTES : v instanceof Jsonb || v instanceof ArrayValue
+
 export class Encoder {
   buffer: Buffer = Buffer.allocUnsafe(1 << 12)
   length = 0
   view = viewOf(this.buffer)
   readonly #staysInProcess: boolean
+  readonly #shared: SharedValues | undefined
   /** Otherwise a node of an earlier release may read it. */
-  constructor(staysInProcess = false) {
+  constructor(staysInProcess = false, shared?: SharedValues) {
+    this.#shared = shared
     this.#staysInProcess = staysInProcess
   }
   reserve(bytes: number): void {
@@ -175,10 +182,25 @@ export class Encoder {
     else if (typeof v === 'bigint') {
       this.tag(TAG.bigint)
       this.text(String(v))
-    } else if (typeof v === 'string') {
+    } else if (this.#shared !== undefined && mayBeWide(v)) this.#wide(v, this.#shared)
+    else this.#whole(v)
+  }
+  #whole(v: Exclude<Node, null | boolean | number | bigint>): void {
+    if (typeof v === 'string') {
       this.tag(TAG.string)
       this.text(v)
     } else this.object(v)
+  }
+  #wide(v: string | Jsonb | ArrayValue, shared: SharedValues): void {
+    const number = shared.numberOf(v)
+    const start = this.length
+    if (number === undefined) {
+      this.#whole(v)
+      shared.written(v, this.length - start)
+    } else {
+      this.tag(TAG.shared)
+      this.uint32(number)
+    }
   }
   number(n: number): void {
     if ((n | 0) === n && !Object.is(n, -0)) {
@@ -285,7 +307,9 @@ export class Decoder {
   readonly #from: Buffer
   readonly view: DataView
   at = 0
-  constructor(from: Buffer) {
+  readonly #shared: SharedValues | undefined
+  constructor(from: Buffer, shared?: SharedValues) {
+    this.#shared = shared
     this.#from = from
     this.view = viewOf(from)
   }
@@ -332,6 +356,8 @@ export class Decoder {
         return BigInt(this.text())
       case TAG.string:
         return this.text()
+      case TAG.shared:
+        return this.#shared!.values[this.uint32()]!
       case TAG.uuid:
         this.at += 16
         return readUuid(this.#from, this.at - 16)
@@ -403,6 +429,7 @@ export class Decoder {
 const CHUNK_BYTES = 1 << 18
 /** A batch that is read ends with the row that reaches so many bytes. */
 export const READ_BYTES = 1 << 17
+const SHARED = Symbol('values that files name')
 const OPEN = Symbol('temporary files')
 
 /** The files that one operator has open: for whoever counts temporary files they are one, as PostgreSQL's are. */
@@ -446,7 +473,8 @@ export class SpillFile {
   /** The bytes of its longest row. */
   widest = 0
   readonly #open: Set<SpillFile>
-  readonly encoder = new Encoder(true)
+  readonly shared: SharedValues
+  readonly encoder: Encoder
   readonly #counters: Counters
   readonly #bytesMax: number
   readonly #spilled: Execution['spilled']
@@ -459,6 +487,8 @@ export class SpillFile {
   constructor(x: Execution, owner: object) {
     this.#open = keptIn(x, OPEN, () => new Set<SpillFile>())
     this.#byOwner = keptIn(x, TOGETHER, () => new Map<object, Together>())
+    this.shared = keptIn(x, SHARED, () => new SharedValues())
+    this.encoder = new Encoder(true, this.shared)
     this.#owner = owner
     this.#counters = x.counters
     this.#spilled = x.spilled
@@ -586,7 +616,7 @@ class FileReader implements BatchReader {
     this.#file = file
     this.#batchRows = batchRows
     this.#buffer = Buffer.allocUnsafe(Math.min(CHUNK_BYTES, file.bytes + 64))
-    this.#decoder = new Decoder(this.#buffer)
+    this.#decoder = new Decoder(this.#buffer, file.shared)
   }
   next(): RowBatch | undefined {
     const batch: RowBatch = []
@@ -616,7 +646,7 @@ class FileReader implements BatchReader {
       const larger = Buffer.allocUnsafe(needed)
       this.#buffer.copy(larger, 0, 0, this.#filled)
       this.#buffer = larger
-      this.#decoder = new Decoder(larger)
+      this.#decoder = new Decoder(larger, this.#file.shared)
     }
     const count = this.#file.readInto(this.#buffer, this.#filled, this.#buffer.length - this.#filled, this.#position)
     this.#filled += count

@@ -1,0 +1,40 @@
+/**
+ * Many rows may carry one wide value: the document that they were unnested from, an array that they were joined with. Once such a
+ * value is written a second time it stays in memory, and an execution's files hold only its number.
+ */
+import { isHeapTight } from '../../types/heap.ts'
+import type { Value } from '../../types/value.ts'
+
+/** All these as a file would hold them. */
+export const WIDE_BYTES = 2048
+const ALL_BYTES_MAX = 16 << 20
+const RECENT_MAX = 8
+const VALUES_MAX = 1024
+
+export class SharedValues {
+  readonly values: Value[] = []
+  readonly #numbers = new Map<Value, number>()
+  readonly #recent: { readonly value: Value; readonly bytes: number }[] = []
+  #room = ALL_BYTES_MAX
+
+  /** Undefined: it is to be written out. */
+  numberOf(value: Value): number | undefined {
+    const known = this.values.length === 0 ? undefined : this.#numbers.get(value)
+    if (known !== undefined) return known
+    for (const seen of this.#recent) {
+      if (seen.value !== value || seen.bytes > this.#room || this.values.length >= VALUES_MAX) continue
+      this.#room -= seen.bytes
+      this.#numbers.set(value, this.values.length)
+      return this.values.push(value) - 1
+    }
+    return undefined
+  }
+
+  written(value: Value, bytes: number): void {
+    if (bytes < WIDE_BYTES) return
+    const recent = this.#recent
+    recent.push({ value, bytes })
+    const room = isHeapTight() ? 0 : this.#room
+    while (recent.length > RECENT_MAX || recent.reduce((sum, each) => sum + each.bytes, 0) > room) recent.shift()
+  }
+}
