@@ -27,4 +27,13 @@ export const CHURN = [
     script: `\\set id random(1, 10000)
       begin\\; set local app.tenant = :id\\; select count from bench_churn where id = :id\\; update bench_churn set count = count + 1 where id = :id\\; commit;`,
   },
+  {
+    name: 'values written into the text, as psycopg does',
+    tables: `create table bench_churn (id bigint primary key, parent bigint, name text, price numeric(12,2), seen timestamptz, gone date);
+      create index on bench_churn (name) where gone is null;
+      insert into bench_churn select i, i / 2 + 1, 'Zoë ' || i from generate_series(1, 9999) i`,
+    script: `\\set id random(1000, 9999)
+      select * from bench_churn c join bench_churn p on p.id = c.parent where c.name = 'Zoë :id' and c.gone is null limit 21 /*trace=':id'*/;
+      update bench_churn set price = :id.50, seen = ':id-01-01'::timestamptz where id = :id;`,
+  },
 ] as const

@@ -182,7 +182,7 @@ function churn(plan: Plan): Step[] {
         await sql(server, 'drop table if exists bench_churn', tables, 'analyze bench_churn')
       },
       run: ({ server }) =>
-        tps(plan, server, ['-M', script.includes('\\;') ? 'simple' : 'prepared', '-f', file, ...clients(4)]),
+        tps(plan, server, ['-M', /\\;|':/.test(script) ? 'simple' : 'prepared', '-f', file, ...clients(4)]),
     }
   })
 }
