@@ -91,7 +91,7 @@ export function planNodesOf(plan: Plan, into: Plan[] = []): Plan[] {
 const isLongScan = (node: Plan): boolean => node.kind.endsWith('-scan') && costOf(node) >= SCAN_COST_MIN
 
 /** What is read, through which index and by how much of it, in which order. */
-const wayOf = (nodes: readonly Plan[]): string =>
+export const wayOf = (nodes: readonly Plan[]): string =>
   nodes
     .map((node) => {
       if (node.kind !== 'index-scan') return 'table' in node ? `${node.kind} ${node.table}` : node.kind
@@ -100,7 +100,7 @@ const wayOf = (nodes: readonly Plan[]): string =>
     })
     .join()
 
-function patternOf(values: readonly Value[]): number {
+export function patternOf(values: readonly Value[]): number {
   let pattern = 0
   for (const value of values)
     pattern = (3 * pattern + (value === null ? 1 : value === '' || value === false ? 2 : 0)) % 0x3fff_fffb

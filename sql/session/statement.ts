@@ -44,6 +44,7 @@ import { Fitting, type Peek, peeksOf, variantOf } from './fitted-plans.ts'
 import { withFunctionsInlined } from './inlining.ts'
 import { type LocksFor, partitionLocks } from './partition-locks.ts'
 import { type PointRead, pointRead } from './point.ts'
+import { type Assumed, RecentFits } from './recent-fits.ts'
 import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
 import { DISABLED_RULES, rulesIn } from './settings/planner.ts'
@@ -365,7 +366,7 @@ export function planQuery(
     unpopulated: unpopulatedOf(host.catalog, b.relationsUsed),
   }
   const fitting = b.parameters.length > 0 && !searchesVectors(host.catalog, prepared) && Fitting.of(planned)
-  if (fitting) fittings.set(prepared, { fitting, allowed })
+  if (fitting) fittings.set(prepared, { fitting, allowed, recent: new RecentFits() })
   return prepared
 }
 
@@ -414,7 +415,10 @@ export const locksOf = (
 ): readonly TableLock[] => (locksFor === undefined ? planned.locks : locksFor(parameters, context))
 
 /** Not a field: a copy with another plan must not have it. */
-const fittings = new WeakMap<PreparedQuery, { readonly fitting: Fitting; readonly allowed: Query }>()
+const fittings = new WeakMap<
+  PreparedQuery,
+  { readonly fitting: Fitting; readonly allowed: Query; readonly recent: RecentFits<PreparedQuery> }
+>()
 
 /** The query as it is best run with these values, and with no others (fitted-plans.ts). It holds the same locks. */
 export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: readonly Value[]): PreparedQuery {
@@ -422,12 +426,17 @@ export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: r
   if (query !== undefined) return withPlan(host, prepared, planOnly(host, query))
   const known = prepared.point === undefined && values.length > 0 ? fittings.get(prepared) : undefined
   if (known === undefined || prepared.catalogVersion !== host.catalog.version) return prepared
-  const own = known.fitting.planFor(
-    values,
-    () => host.settings.get('plan_cache_mode'),
-    () => planOnly(host, known.allowed, values, undefined, true),
-  )
-  return own === undefined ? prepared : withPlan(host, prepared, own)
+  const { fitting, allowed, recent } = known
+  const mode = () => host.settings.get('plan_cache_mode')
+  const mayShare = () => mode() === 'auto' && !seesKeysTwice(host)
+  const kept = recent.find(values)
+  if (kept !== undefined && mayShare()) return kept
+  const plan = (assumed: Assumed) => planOnly(host, allowed, values, undefined, assumed)
+  const all = () => Array.from(values, (value) => value ?? null)
+  const own = fitting.planFor(values, mode, () => plan(all()))
+  if (own === undefined) return prepared
+  if (mayShare()) recent.note(all(), own, (assumed) => withPlan(host, prepared, plan(assumed)))
+  return withPlan(host, prepared, own)
 }
 
 function withPlan(host: StatementHost, prepared: PreparedQuery, own: PlannedStatement): PreparedQuery {
@@ -476,13 +485,13 @@ function unpopulatedOf(catalog: Catalog, used: ReadonlySet<Oid>): string | undef
   return undefined
 }
 
-/** `peek`: values the parameters will have, for estimates. */
+/** `peek`: values the parameters will have, for estimates. `assumed`: it runs with no others. */
 export function planOnly(
   host: StatementHost,
   query: Query,
   peek?: readonly Value[],
   folded?: FoldNotes,
-  isForPeekAlone = false,
+  assumed?: Assumed,
 ): PlannedStatement {
   const disabled = rulesIn(host.settings.get(DISABLED_RULES))
   const planned = plan(query, host.catalog, {
@@ -490,7 +499,7 @@ export function planOnly(
     tempNamespace: host.tempNamespace,
     peek: (e) => presentValue(e, host.catalog, host.context, peek),
     context: host.context,
-    fold: (e) => constantFold(e, host.catalog, host.context, folded, isForPeekAlone ? peek : undefined),
+    fold: (e) => constantFold(e, host.catalog, host.context, folded, assumed),
     tester: (e) => constantTester(e, host.catalog, host.context),
     enabled: (name) => host.settings.bool(name),
     disabledRules: seesKeysTwice(host) ? new Set([...disabled, 'distinct-by-key']) : disabled,

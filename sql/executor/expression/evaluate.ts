@@ -272,20 +272,29 @@ export interface FoldNotes {
 /**
  * The expression with immutable calls on constants replaced by their values, for the planner. What throws is left as it
  * is, and noted: whether it is still there in the plan, `constantError` finds. Lazy branches are folded only as
- * far as their conditions are constant. `parameters`: for a plan that runs only with these.
+ * far as their conditions are constant. `parameters`: for a plan that runs only with these; undefined stands for any value but NULL.
  */
 export function constantFold(
   e: Expression,
   catalog: Catalog,
   context: CallContext,
   notes?: FoldNotes,
-  parameters?: readonly Value[],
+  parameters?: readonly (Value | undefined)[],
 ): Expression {
   const fold = (node: Expression): Expression => {
     // A constant's collation would count as a stated one.
     if (node.kind === 'param' && node.collation === undefined && node.type !== OID.record) {
       const value = parameters?.[node.index - 1]
       if (value !== undefined) return { kind: 'const', value, type: node.type, typmod: node.typmod }
+    }
+    if (
+      node.kind === 'is-null' &&
+      !node.argIsRow &&
+      node.arg.kind === 'param' &&
+      node.arg.index <= (parameters?.length ?? 0)
+    ) {
+      const isNull = parameters![node.arg.index - 1] === null
+      return { kind: 'const', value: isNull !== node.negated, type: OID.bool, typmod: -1 }
     }
     const whole = mapChildren(node, fold)
     const simple = simplify(whole, catalog)
