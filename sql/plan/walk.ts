@@ -92,6 +92,12 @@ const mapKey = (key: SortKey, f: (child: Expression) => Expression): SortKey => 
 })
 
 export function forEachChild(e: Expression, visit: (child: Expression) => void): void {
+  if (e.kind === 'call') {
+    // The commonest node is not copied for it.
+    passNode()
+    for (const arg of e.args) visit(arg)
+    return
+  }
   mapChildren(e, (child) => {
     visit(child)
     return child
@@ -176,8 +182,15 @@ const isWriting = (key: string): boolean =>
   key === 'display' || key === 'location' || key === 'written' || key === 'isStated'
 
 /** Structural equality, as `GROUP BY` and `ORDER BY` match expressions. */
-export const sameExpression = (x: unknown, y: unknown): boolean =>
-  x === y || (shapeOf(x) === shapeOf(y) && sameTree(x, y))
+export function sameExpression(x: unknown, y: unknown): boolean {
+  if (x === y) return true
+  const [a, b] = [x as Expression | undefined, y as Expression | undefined]
+  if (a?.kind !== b?.kind) return false
+  // Most are columns, whose numbers are not worth keeping.
+  if (a?.kind === 'var' && b?.kind === 'var')
+    return a.column === b.column && a.relation === b.relation && sameTree(a, b)
+  return shapeOf(x) === shapeOf(y) && sameTree(x, y)
+}
 
 function sameTree(x: unknown, y: unknown): boolean {
   if (Object.is(x, y)) return true

@@ -52,7 +52,10 @@ export function tablePaths(r: ScanRequest): Path[] {
   const withKey = r.wanted.has(ROW_KEY)
   const entries = entriesOf(relation, r.relation, wanted, withKey)
   const layout = layoutOf(entries)
-  const lower = (e: Expression): Expression => r.level.lower(e, layout, r.slotOf)
+  // Each index asks for the same conditions, forwards and backwards.
+  const lowered = new Map<Expression, Expression>()
+  const lower = (e: Expression): Expression =>
+    lowered.get(e) ?? lowered.set(e, r.level.lower(e, layout, r.slotOf)).get(e)!
   const local = r.conditions.filter((e) => [...relationsIn(e)].every((each) => each === r.relation))
   const total = r.estimator.rowsOf(relation.oid)
   const kept = total * r.estimator.share(local, r.relations)
