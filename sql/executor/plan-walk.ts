@@ -152,11 +152,12 @@ export function freeSlots(plan: Plan): ReadonlySet<number> {
   return free
 }
 
-/** Whether something in it runs statements: it may have to wait in the middle. */
+/** Whether something in it runs statements, and may have to wait in the middle; or is so slow that others have to be served between rows. */
 export const mayStop = (e: Expression, catalog: Catalog): boolean =>
-  some(e, (node) => node.kind === 'subplan' || (node.kind === 'call' && runsQueries(catalog.function(node.function))))
-const runsQueries = (row: FunctionRow | undefined): boolean =>
-  row !== undefined && (row.body !== undefined || QUERYING.has(row.source))
+  some(e, (node) => node.kind === 'subplan' || (node.kind === 'call' && mayTakeLong(catalog.function(node.function))))
+const mayTakeLong = (row: FunctionRow | undefined): boolean =>
+  row !== undefined && (row.body !== undefined || QUERYING.has(row.source) || SLOW_ON_PURPOSE.test(row.source))
+const SLOW_ON_PURPOSE = /^(pg_crypt|pgp_(sym|pub)_(en|de)crypt_\w+)$/
 /** Built-in functions of one value that run a query. */
 const QUERYING: ReadonlySet<string> = new Set([
   'tsquery_rewrite_query',

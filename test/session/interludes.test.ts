@@ -19,6 +19,7 @@ beforeAll(async () => {
   }
   long = await connected()
   short = await connected()
+  await short.query('create extension pgcrypto')
   await short.query('create table points (id int primary key, name text, j jsonb)')
   await short.query(
     `insert into points select i, 'point ' || i, jsonb_build_object('i', i) from generate_series(1, 10000) i`,
@@ -41,6 +42,10 @@ const STATEMENTS: Readonly<Record<string, readonly [sql: string, answer: unknown
   'the argument of a set': [
     `select count(*)::int from jsonb_each(('{"a": [' || repeat('{"a": 1},', 300000) || '1]}')::jsonb)`,
     1,
+  ],
+  'passwords in a filter': [
+    `select count(*)::int from points where id <= 40 and crypt(name, '$2a$08$abcdefghijklmnopqrstuu') <> name`,
+    40,
   ],
   'a long list of rows': [`select count(*)::int from (values ${list(60_000, (i) => `(${i}, '${i}')`)}) v`, 60_000],
   'a large value of all rows': [
