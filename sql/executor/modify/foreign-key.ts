@@ -168,10 +168,23 @@ export class ForeignKey {
         if (!keyHasEquality(this.env.catalog, key, this.#collations[at] || undefined)) break
         order.push(at)
       }
-      if (order.length > (best?.order.length ?? 0)) best = { relation, space, clustered, order }
+      if (this.#valuesIn(order) > this.#valuesIn(best?.order ?? [])) best = { relation, space, clustered, order }
     }
     this.#childPath = best
     return best ?? undefined
+  }
+
+  /** How many values these of the child's columns have together, about; more with each further one. */
+  #valuesIn(order: readonly number[]): number {
+    const statistics = this.env.catalog.statistics(this.childTable.oid)
+    const primary = this.child.primary?.relation.index?.keys ?? []
+    return order.reduce((product, at) => {
+      const number = this.constraint.columns[at]
+      const distinct = statistics?.columns.find(({ column }) => column === number)?.distinct
+      // What a longer primary key begins with is likely a tenant.
+      const guess = primary.length > 1 && primary[0]!.column === number ? 10 : 200
+      return product * Math.max(2, !distinct ? guess : distinct > 0 ? distinct : -distinct * statistics!.rows)
+    }, 1)
   }
 
   /** Whether each child value equals its parent value. */
