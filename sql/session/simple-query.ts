@@ -3,10 +3,10 @@
  * its plan with every other that differs in them alone; several statements share one implicit transaction.
  */
 
+import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
-import type { Lifted } from './lifting/lift.ts'
+import { type Lifted, runAs } from './lifting/lift.ts'
 import { type Shape, shapeOf, TEXT_MAX } from './lifting/shape.ts'
 import { comesAgain, type Filled, filled } from './lifting/trial.ts'
 import { stretchOver } from './scheduler.ts'
@@ -16,6 +16,12 @@ import { makeStatement, prepareQuery, type Statement } from './statement.ts'
 /** Statements that end the implicit transaction wherever they stand in the string. */
 const IMPLICIT_END = new Set(['TransactionStmt'])
 const SEEN_MAX = 64
+
+/** A kept statement; with a plan and its values if it is a lifted one. */
+interface Kept {
+  readonly statement: Statement
+  readonly ready?: Filled
+}
 
 export class SimpleQuery {
   readonly #session: Backend
@@ -88,15 +94,13 @@ export class SimpleQuery {
     this.#session.checkFailed(written)
     this.#session.ensureTransaction(written.tag)
     transaction.refreshCatalog()
-    const run = (read: Filled | undefined): MaybePromise<void> =>
-      read === undefined
-        ? this.#runSimple(written, sink, isLast)
-        : this.#runSimpleWith(read.statement, read.parameters, sink, isLast)
+    const run = (read: Kept | undefined): MaybePromise<void> =>
+      this.#runKept(read, sink, isLast, () => this.#runSimple(written, sink, isLast))
     const read = runner.restartable(() => this.#readKept(written.text))
     return read instanceof Promise ? read.then(run) : run(read)
   }
 
-  #readKept(text: string): Filled | undefined {
+  #readKept(text: string): Kept | undefined {
     const { cache } = this.#session.path()
     const shape = shapeOf(text)
     let lifted = shape && cache.shapes.find(shape)
@@ -105,7 +109,7 @@ export class SimpleQuery {
       const node = this.#parsedIfSeen(shape.key, text)
       lifted = node && cache.shapes.lift(shape, node, text, this.#session.catalog.version)
     }
-    if (lifted !== undefined) return filled(this.#session, lifted, shape!)
+    if (lifted !== undefined) return this.#readLifted(lifted, shape!, text)
     if (statement === undefined) {
       const node = this.#parsedIfSeen(text, text)
       if (node === undefined) return undefined
@@ -113,7 +117,7 @@ export class SimpleQuery {
     }
     try {
       prepareQuery(this.#session, statement, false)
-      return { statement, parameters: [] }
+      return { statement }
     } catch (error) {
       if (!comesAgain(error)) throw error
       return undefined
@@ -138,22 +142,45 @@ export class SimpleQuery {
     this.#session.severalStatements = false
     this.#session.checkFailed(lifted.statement)
     this.#session.ensureTransaction(lifted.statement.tag)
-    const read = this.#session.runner.restartable(() => filled(this.#session, lifted, shape))
-    return read instanceof Promise
-      ? read.then((ready) => this.#runRead(ready, sql, sink))
-      : this.#runRead(read, sql, sink)
+    this.#session.transaction.refreshCatalog()
+    const run = (read: Kept | undefined): MaybePromise<void> =>
+      this.#runKept(read, sink, true, () => this.#runWritten(sql, sink))
+    const read = this.#session.runner.restartable(() => this.#readLifted(lifted, shape, sql))
+    return read instanceof Promise ? read.then(run) : run(read)
   }
 
-  #runRead(read: Filled | undefined, sql: string, sink: Sink): MaybePromise<void> {
-    if (read === undefined) {
-      const known = this.#session.path().cache.simple.get(sql)
-      if (known !== undefined) return this.#only(known, sink)
-      const parsed = parseQuery(sql)
-      return parsed instanceof Promise
-        ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
-        : this.#several(sql, parsed, sink)
+  #readLifted(lifted: Lifted, shape: Shape, text: string): Kept | undefined {
+    const ready = filled(this.#session, lifted, shape)
+    return ready && { statement: runAs(lifted, this.#session.userOid, text), ready }
+  }
+
+  #runKept(kept: Kept | undefined, sink: Sink, last: boolean, asWritten: () => MaybePromise<void>): MaybePromise<void> {
+    if (kept === undefined) return asWritten()
+    const { statement, ready } = kept
+    if (ready === undefined) return this.#runSimple(statement, sink, last)
+    // The catalog changed before it could begin: its literals may now be of other types.
+    const anew = (error: unknown): MaybePromise<void> => {
+      if (!(error instanceof Suspend)) throw error
+      return asWritten()
     }
-    return this.#runSimpleWith(read.statement, read.parameters, sink, true)
+    this.#session.log.runs(statement)
+    const finish = this.#finisher(statement, sink, last)
+    let tag: MaybePromise<string>
+    try {
+      tag = this.#session.runner.runQuery(statement, ready.prepared, ready.parameters, sink, true)
+    } catch (error) {
+      return anew(error)
+    }
+    return tag instanceof Promise ? tag.then(finish, anew) : finish(tag)
+  }
+
+  #runWritten(sql: string, sink: Sink): MaybePromise<void> {
+    const known = this.#session.path().cache.simple.get(sql)
+    if (known !== undefined) return this.#only(known, sink)
+    const parsed = parseQuery(sql)
+    return parsed instanceof Promise
+      ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
+      : this.#several(sql, parsed, sink)
   }
 
   #only(statement: Statement, sink: Sink): MaybePromise<void> {
@@ -161,14 +188,17 @@ export class SimpleQuery {
     return this.#runSimple(statement, sink, true)
   }
 
-  /** One statement of a simple Query; the last one's implicit transaction is committed before its tag is sent. */
   #runSimple(statement: Statement, sink: Sink, last: boolean): MaybePromise<void> {
-    return this.#runSimpleWith(statement, [], sink, last)
-  }
-  #runSimpleWith(statement: Statement, parameters: readonly Value[], sink: Sink, last: boolean): MaybePromise<void> {
     this.#session.log.runs(statement)
+    const finish = this.#finisher(statement, sink, last)
+    const tag = this.#session.runner.runStatement(statement, [], sink, true)
+    return tag instanceof Promise ? tag.then(finish) : finish(tag)
+  }
+
+  /** For a statement that begins now. The last one's implicit transaction is committed before its tag is sent. */
+  #finisher(statement: Statement, sink: Sink, last: boolean): (tag: string) => MaybePromise<void> {
     const began = performance.now()
-    const finish = (tag: string): MaybePromise<void> => {
+    return (tag) => {
       this.#session.count(statement.text, began, tag)
       if (last || IMPLICIT_END.has(statement.tag)) {
         const waiting = this.#endImplicit()
@@ -177,8 +207,6 @@ export class SimpleQuery {
       sink.commandComplete(tag)
       return undefined
     }
-    const tag = this.#session.runner.runStatement(statement, parameters, sink, true)
-    return tag instanceof Promise ? tag.then(finish) : finish(tag)
   }
 
   #endImplicit(): Promise<void> | undefined {

@@ -447,7 +447,7 @@ describe('what drivers write', () => {
   const planOf = (sql: string) => {
     const shape = shapeOf(sql)!
     const lifted = session.path().cache.shapes.find(shape)
-    return lifted && filled(session, lifted, shape)?.statement.prepared
+    return lifted && filled(session, lifted, shape)?.prepared
   }
   async function run(text: string): Promise<void> {
     for (let n = 11; n < 19; n++) {
@@ -489,6 +489,32 @@ describe('what drivers write', () => {
     expect(planOf('select from growing where a = 1')).toBeDefined()
     await answer('insert into growing select generate_series(1, 20000)')
     await expect.poll(() => planOf('select from growing where a = 1')).toBeUndefined()
+  })
+
+  test.each([
+    ['date', 'timestamp', "insert into altered values ('2020-01-▯ 12:00') returning *"],
+    ['real', 'float8', "select 1; insert into altered select '▯.123456789' returning *"],
+    ['int', 'text', "select from altered where v = '▯'"],
+  ])('a literal is read anew when %s becomes %s while it waits', async (from, to, text) => {
+    await answer(`drop table if exists altered; create table altered (v ${from})`)
+    await run(text)
+    await embedded.ask(`begin; alter table altered alter v type ${to}`, 'other')
+    const sql = text.replace('▯', '20')
+    const waiting = answer(sql)
+    await expect.poll(() => embedded.ask('select from pg_locks where not granted', 'other')).toContain('SELECT 1')
+    await embedded.ask('commit', 'other')
+    expect(await waiting).toBe(await answer(sql + AS_WRITTEN))
+  })
+
+  test("a role's statistics do not show another's comments", async () => {
+    await answer('create role visitor; create extension if not exists pg_stat_statements')
+    await run('select /* private */ abs(▯)')
+    await answer('set role visitor')
+    await answer('select /* own */ abs(1)')
+    await answer('reset role')
+    const shown = await answer("select query from pg_stat_statements where userid = 'visitor'::regrole")
+    expect(shown).toContain('/* own */')
+    expect(shown).not.toContain('private')
   })
 
   test('EXECUTE shares it too', async () => {

@@ -51,8 +51,7 @@ export function keptPlan(
   if (prepared !== undefined) return { prepared }
   const shape = mayLift ? shapeOf(text) : undefined
   const lifted = shape && session.path().cache.shapes.find(shape)
-  const ready = lifted && filled(session, lifted, shape)
-  return ready && { prepared: ready.statement.prepared!, parameters: ready.parameters }
+  return lifted && filled(session, lifted, shape)
 }
 
 function planOfText(session: Backend, text: string, types: readonly Oid[]): PreparedQuery | undefined {

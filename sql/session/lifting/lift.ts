@@ -10,6 +10,7 @@
  */
 import type { A_Const, Node } from '@pgsql/types'
 import { LRUCache } from 'lru-cache'
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Places, Taken } from '../../executor/exchange/loans.ts'
 import { tagOf } from '../../parser/parser.ts'
 import { makeStatement, type Statement } from '../statement.ts'
@@ -19,6 +20,7 @@ import { type Spot, spotsOf, withParameters } from './spots.ts'
 const SHAPES = 1000
 const KEY_CHARACTERS = 1_000_000
 const STATEMENTS_PER_SHAPE = 50
+const ROLES_PER_STATEMENT = 8
 /** A literal is lifted when it has had so many values. A few plans with constants serve better than one that is in doubt. */
 const VALUES = { plain: 2, other: 4 }
 const LIFTABLE = new Set(['SelectStmt', 'InsertStmt', 'UpdateStmt', 'DeleteStmt'])
@@ -33,6 +35,7 @@ export interface Lifted {
   readonly spots: readonly LiftedSpot[]
   readonly places: Places
   readonly isSearch: boolean
+  readonly byRole: Map<Oid, Statement>
   /** These stay literals for as long as the catalog stays as it is. */
   pin(spots: readonly LiftedSpot[], catalogVersion: number): void
 }
@@ -126,12 +129,25 @@ export class ShapeCache {
     const types = spots.map(({ at }) => shape.types[at]!)
     const statement = makeStatement(withParameters(written, spots), sql, sql, types)
     statement.forget = () => statements.delete(key)
-    const lifted = { statement, written, spots, places, isSearch, pin }
+    const lifted = { statement, written, spots, places, isSearch, byRole: new Map(), pin }
     if (statements.size >= STATEMENTS_PER_SHAPE) statements.clear()
     statements.set(key, lifted)
     this.#keeps?.(statement)
     return lifted
   }
+}
+
+/**
+ * What a run goes by. Its text is one of this role's own, since statistics show it, comments included. It is never prepared: so where
+ * the catalog changes while it waits for a lock, the runner gives it back, and does not bind it with the old types.
+ */
+export function runAs({ statement, byRole }: Lifted, role: Oid, text: string): Statement {
+  let own = byRole.get(role)
+  if (own === undefined) {
+    if (byRole.size >= ROLES_PER_STATEMENT) byRole.clear()
+    byRole.set(role, (own = makeStatement(statement.node, text, statement.source, statement.givenTypes)))
+  }
+  return own
 }
 
 /** The spots whose literals the scanner has found as the grammar did, and that stand in the tree once. */

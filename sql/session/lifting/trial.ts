@@ -25,7 +25,6 @@ import {
   hasVectorIndex,
   type PreparedQuery,
   prepareQuery,
-  type Statement,
   type StatementHost,
   searchesVectors,
   variantFor,
@@ -34,9 +33,9 @@ import type { Lifted, LiftedSpot } from './lift.ts'
 import { type Shape, valuesAt } from './shape.ts'
 import { withParameters } from './spots.ts'
 
-/** A statement that is ready to run, with these parameters. */
+/** A plan that is ready to run, with these parameters. */
 export interface Filled {
-  readonly statement: Statement
+  readonly prepared: PreparedQuery
   readonly parameters: readonly Value[]
 }
 
@@ -80,7 +79,7 @@ export function filled(host: StatementHost, lifted: Lifted, shape: Shape): Fille
       statement.forget?.()
       return undefined
     }
-    return verdict.suits && computes(host, verdict, parameters) ? { statement, parameters } : undefined
+    return verdict.suits && computes(host, verdict, parameters) ? { prepared, parameters } : undefined
   } catch (error) {
     if (!comesAgain(error)) throw error
     // Its first text may be the faulty one.

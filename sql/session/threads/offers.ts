@@ -10,7 +10,7 @@ import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
 import type { Backend } from '../backend.ts'
 import { Fitting } from '../fitted-plans.ts'
-import type { Lifted } from '../lifting/lift.ts'
+import { type Lifted, runAs } from '../lifting/lift.ts'
 import { shapeOf } from '../lifting/shape.ts'
 import { needsNoTrial } from '../lifting/trial.ts'
 import type { Named } from '../runs.ts'
@@ -109,9 +109,10 @@ export class Offers {
     }
     if (wanted.by === 'name' && wanted.name !== '') this.#named.set(wanted.name, named!)
     const { plan: _, ...aroundPlan } = planned
+    const { text } = lifted && wanted.by === 'query' ? runAs(lifted, session.userOid, wanted.sql) : statement
     return {
-      number: this.made.push({ wanted, named, statement: { ...statement }, fields }) - 1,
-      text: statement.text,
+      number: this.made.push({ wanted, named, statement: { ...statement, text }, fields }) - 1,
+      text,
       plan,
       outerSlots: planned.outerSlots,
       isPoint: prepared.point !== undefined,
