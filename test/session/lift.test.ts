@@ -477,6 +477,7 @@ describe('what drivers write', () => {
     "select a from part where s = 'x▯' and a > 0",
     "select b from t where j ->> 'k▯' = '1'",
     "select '▯'::interval hour",
+    "select plainto_tsquery('english', repeat('the ', ▯))",
     'select a from none where a = ▯ / (▯ - 20)',
   ])('runs as it is written: %s', async (text) => {
     await run(text)

@@ -16,9 +16,10 @@ import type { Query } from '../../plan/query.ts'
 import { mapTree, nodesOf, sameExpression, some } from '../../plan/walk.ts'
 import { conjuncts } from '../../planner/conditions.ts'
 import { withInterludes } from '../../types/deadline.ts'
-import { SqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
+import { SessionContext } from '../call-context.ts'
 import { isLong, isShortForAll, planNodesOf } from '../fitted-plans.ts'
 import {
   bindContext,
@@ -52,6 +53,7 @@ interface Verdict {
 }
 
 const triedAt = new WeakMap<Lifted, number>()
+const quietContexts = new WeakMap<SessionContext, SessionContext>()
 const verdicts = new WeakMap<PreparedQuery, Verdict>()
 /** Tables may grow much before they are analyzed, as within one transaction: a plan holds until one has changed by this factor. */
 const GROWTH = { factor: 3, rowsMin: 300, measuredEveryMs: 20 }
@@ -92,9 +94,21 @@ function computes({ catalog, context }: StatementHost, verdict: Verdict, paramet
   if (verdict.given.length === 0) return true
   if (verdict.pause-- > 0) return false
   const began = performance.now()
-  const error = withInterludes(() => givenError(verdict.given, catalog, context, parameters))
+  const error = withInterludes(() => givenError(verdict.given, catalog, quiet(context), parameters))
   verdict.pause = performance.now() - began > COSTLY.ms ? COSTLY.texts : 0
   return error === undefined
+}
+
+/** In it a notice is a failure. The text then gives it once, whether it finds rows or not. */
+function quiet(context: SessionContext): SessionContext {
+  let known = quietContexts.get(context)
+  if (known === undefined) {
+    quietContexts.set(context, (known = new SessionContext(context.host)))
+    known.notice = (_severity, _code, message) => {
+      throw sqlError('01000', message)
+    }
+  }
+  return known
 }
 
 /** Whether another thread may run it, which computes beforehand only what is assigned. */
