@@ -159,7 +159,7 @@ export function isShortForAll({ plan }: PlannedStatement, peeks: readonly Peek[]
   return plan.estimate.totalCost < SCAN_COST_MIN && !tests.some((e) => parametersIn(e).length > 0)
 }
 
-const parametersIn = (tree: unknown): number[] =>
+export const parametersIn = (tree: unknown): number[] =>
   nodesOf(tree).flatMap((node) => (node.kind === 'param' ? node.index : []))
 
 /** A range or a search that no variant tells apart may find any number of rows, which joins and the first of an order depend on. */

@@ -68,6 +68,11 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     await fails('select n from inverse', '22012')
   })
 
+  test.each(['= ▯::bigint', 'in (▯, 30)'])('sends id %s, however often its literal has varied', async (condition) => {
+    for (let id = 3; id < 12; id++)
+      expect(await rows(here, `select n from inverse where id ${condition.replace('▯', `${id}`)}`)).toEqual([[0]])
+  })
+
   test('writes follow the transaction and its savepoints', async () => {
     await here.query(`begin; set local datestyle = 'SQL, DMY'`)
     await here.query(`insert into items values (100, $1, '2021-02-03')`, ["it's \\"])

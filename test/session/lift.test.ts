@@ -518,6 +518,36 @@ describe('what drivers write', () => {
     expect(shown).not.toContain('private')
   })
 
+  test('values that decide what else is computed stay', async () => {
+    await answer(`create function all_if(k int) returns setof int stable language sql
+      as 'select a from t where s::int = 1 or k > 0'`)
+    await run('select * from all_if(▯)')
+    await run('update none set a = case when ▯ = 18 then 1 / (▯ - 18) end')
+    await run('select from none where a = coalesce(nullif(▯, 18), 1 / (▯ - 18))')
+  })
+
+  test.each(["in ('▯', '10')", "= any ('{▯}'::varchar[])", "= coalesce('▯', '')"])(
+    'other partitions are not locked by %s',
+    async (condition) => {
+      await answer(`drop table if exists listed; create table listed (s varchar) partition by list (s);
+        create table spared partition of listed for values in ('x'); create table rest partition of listed default`)
+      const locks = "select from pg_locks where relation = 'spared'::regclass"
+      for (let n = 11; n < 29; n++)
+        expect(await rolledBack(`select from listed where s ${condition.replace('▯', `${n}`)}; ${locks}`)).toMatch(
+          /SELECT 0$/,
+        )
+    },
+  )
+
+  test('a value that no variant tells apart stays where its column is skewed', async () => {
+    await answer(`create table skewed (id int primary key, tenant varchar); create index on skewed (tenant);
+      insert into skewed select g, case when g % 5 = 0 then g else 1 end from generate_series(1, 8000) g`)
+    await answer('analyze skewed')
+    const text = "select id from skewed where tenant = '▯'::varchar order by id limit 3"
+    await run(text)
+    expect(planOf(text.replace('▯', '1'))).toBeUndefined()
+  })
+
   test('EXECUTE shares it too', async () => {
     const text = 'select b + 7 from t where a = %s'
     const body = `for i in 1..9 loop execute format('${text}', i) into n; total := total + n; end loop`

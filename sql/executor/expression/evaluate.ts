@@ -395,7 +395,7 @@ export function constantError(plan: unknown, catalog: Catalog, context: CallCont
  * Of an expression that computes only some of its parts: those up to the first test that may be decided before any row is read.
  * What follows may never be computed: `case when $2 <> 0 then $1 / $2 end`. undefined: there is no such test.
  */
-function unguardedParts(node: Expression | PlanNode, catalog: Catalog): readonly Expression[] | undefined {
+export function unguardedParts(node: Expression | PlanNode, catalog: Catalog): readonly Expression[] | undefined {
   // Bitmaps and the tests of partitions have AND and OR too.
   if (!('type' in node)) return undefined
   if (node.kind === 'case') {

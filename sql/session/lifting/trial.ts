@@ -2,25 +2,27 @@
  * Whether a lifted statement may stand for a text. Wherever there is doubt the text runs as it is written, which also gives each
  * error its own place.
  *
- *     once for a catalog    it binds to the tree that the text does, but for its parameters; no partial index needs them as constants
+ *     once for a catalog    it binds to the tree that the text does, but for its parameters; nothing in its plan needs them as constants
  *     for each text         the literals can be read, what PostgreSQL computes of them beforehand does not fail, and the plan is short
  */
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
-import { givenError, givenParts } from '../../executor/expression/evaluate.ts'
+import { valuesIn } from '../../catalog/partitions/prune.ts'
+import { givenError, givenParts, unguardedParts } from '../../executor/expression/evaluate.ts'
 import { expressionsOf } from '../../executor/plan-walk.ts'
 import type { Expression } from '../../plan/expression.ts'
+import type { Plan } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
-import { mapTree, nodesOf, sameExpression, some } from '../../plan/walk.ts'
+import { forEachChild, mapTree, nodesOf, sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { conjuncts } from '../../planner/conditions.ts'
 import { withInterludes } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { SessionContext } from '../call-context.ts'
-import { isLong, isShortForAll, planNodesOf } from '../fitted-plans.ts'
+import { isLong, isShortForAll, parametersIn, planNodesOf } from '../fitted-plans.ts'
 import {
   bindContext,
   hasVectorIndex,
@@ -59,6 +61,8 @@ const verdicts = new WeakMap<PreparedQuery, Verdict>()
 const GROWTH = { factor: 3, rowsMin: 300, measuredEveryMs: 20 }
 /** The run computes it all again. Where that takes longer than planning, as `crypt` does, the next texts are planned. */
 const COSTLY = { ms: 3, texts: 8 }
+/** A column is skewed if one value has so many rows, and so many times those that a scan is expected to find. */
+const SKEW = { rowsMin: 5000, factor: 10 }
 
 /** At its own place, when the statement runs as it was written. Class 57 is an order to stop, which is heard only once. */
 export const comesAgain = (error: unknown): boolean => error instanceof SqlError && !error.code.startsWith('57')
@@ -175,9 +179,52 @@ function neededAsConstants(catalog: Catalog, { spots, isSearch }: Lifted, prepar
     parameterTypes.includes(OID.interval) &&
     nodesOf(query).some((node) => node.kind === 'call' && node.type === OID.interval && node.typmod >= 0)
   const tested = testedByIndexes(catalog, [...relationsUsed, ...planned.reads])
+  const nodes = planNodesOf(planned.plan)
+  const unseen = new Set(parametersIn(nodes.map((node) => seenOnlyAsConstants(catalog, node))))
+  const deciding = new Set(parametersIn(nodes.flatMap(expressionsOf).map((e) => guardsIn(catalog, e))))
+  const peeked = parametersIn(prepared.peeks.map(({ comparison }) => comparison))
+  const isGuessed = nodes.some((node) => askedOfSkewed(catalog, node).some((index) => !peeked.includes(index)))
   return spots.filter(
-    ({ columns }, i) => (hasFields && parameterTypes[i] === OID.interval) || columns.some((name) => tested.has(name)),
+    ({ columns, isPlain }, i) =>
+      (hasFields && parameterTypes[i] === OID.interval) ||
+      columns.some((name) => tested.has(name)) ||
+      unseen.has(i + 1) ||
+      (!isPlain && (deciding.has(i + 1) || (isGuessed && columns.length > 0))),
   )
+}
+
+/** Values that would not be sent to a foreign server, or would not spare other partitions their locks (partition-locks.ts). */
+function seenOnlyAsConstants(catalog: Catalog, node: Plan): Expression[] {
+  if ('table' in node && node.kind.endsWith('-scan') && catalog.relation(node.table)?.foreign !== undefined)
+    return expressionsOf(node).flatMap((e) => givenParts(e, catalog))
+  if (node.kind !== 'append' || node.pruning === undefined) return []
+  const isKnownEarly = (e: Expression): boolean =>
+    e.kind === 'array'
+      ? e.elements.map(stripRelabel).every(isKnownEarly)
+      : !some(e, ({ kind }) => kind !== 'call' && kind !== 'const' && kind !== 'param')
+  return node.pruning.tests.flatMap(valuesIn).filter((e) => !isKnownEarly(stripRelabel(e)))
+}
+
+/** Tests that, as constants, take other parts out of the plan: `… OR k > 0` in the body of f(k), `CASE WHEN 1 = 1`. */
+function guardsIn(catalog: Catalog, e: Expression, into: Expression[] = []): Expression[] {
+  const guard = unguardedParts(e, catalog)?.at(-1)
+  let isGuarding = false
+  forEachChild(e, (child) => {
+    isGuarding ||= child !== guard && !['const', 'param', 'column'].includes(child.kind)
+    guardsIn(catalog, child, into)
+  })
+  if (guard !== undefined && isGuarding) into.push(guard)
+  return into
+}
+
+/** The parameters that a scan looks up in columns where one value has far more rows than others. */
+function askedOfSkewed(catalog: Catalog, node: Plan): number[] {
+  if (node.kind !== 'index-scan' || node.unique) return []
+  const { rows = 0, columns = [] } = catalog.statistics(node.table) ?? {}
+  const keys = catalog.relation(node.index)!.index!.keys.slice(0, node.bounds.equal.length)
+  const shares = keys.map((key) => columns.find(({ column }) => column === key.column)?.commonFrequencies[0] ?? 0)
+  const rowsMax = rows * Math.min(...shares)
+  return rowsMax >= Math.max(SKEW.rowsMin, SKEW.factor * node.estimate.rows) ? parametersIn(node.bounds.equal) : []
 }
 
 /** The columns whose values decide whether a partial index serves. */
