@@ -466,6 +466,7 @@ describe('what drivers write', () => {
     `insert into t (a, s, j, arr) values (▯,  E'a\\\\▯', '[▯]'::jsonb, array[▯]) on conflict (a) do update set s = '▯' returning *`,
     "update t set s = (case when a = ▯ then 'x▯' else null end)::text where a in (▯, 1) returning s",
     "insert into none select * from unnest(('{▯}')::int[], ('{x▯}')::text[]) returning *",
+    `select a from t where j < '{"k": ▯}'::json::jsonb and s > lower(coalesce('S▯', '')) order by a`,
     "select set_config('app.tenant', '▯', true)",
     "select a from part where s = 'x' and a = ▯",
   ])('shares a plan: %s', async (text) => {

@@ -493,8 +493,7 @@ function isFoldable(e: Expression, catalog: Catalog): boolean {
     case 'boolean-test':
       return isConst(e.arg)
     case 'coerce-io':
-      // Text forms of times depend on settings: only plain types' conversions are immutable.
-      return isConst(e.arg) && STABLE_TEXT.has(e.arg.type) && STABLE_TEXT.has(e.type)
+      return isConst(e.arg) && isImmutableByText(e.arg.type, e.type)
     case 'and':
     case 'or':
     case 'min-max':
@@ -517,6 +516,9 @@ function isFoldable(e: Expression, catalog: Catalog): boolean {
       return false
   }
 }
+
+/** Text forms of times depend on settings: only plain types' conversions are immutable. */
+export const isImmutableByText = (from: Oid, to: Oid): boolean => STABLE_TEXT.has(from) && STABLE_TEXT.has(to)
 const STABLE_TEXT: ReadonlySet<Oid> = new Set([
   OID.bool,
   OID.int2,

@@ -25,7 +25,7 @@ import type { ExpressionEnv } from '../env.ts'
 import type { Execution } from '../operator.ts'
 import { ArrayTest, arraySite } from './any-array.ts'
 import { type DomainRules, domainRules, obey } from './domain.ts'
-import { evaluate, unplanned } from './evaluate.ts'
+import { evaluate, isImmutableByText, unplanned } from './evaluate.ts'
 import { fieldTypes } from './field-types.ts'
 import { bindCall, bindNullSafe, type CallSite, callSite, isBuiltIn, notImplemented, siteOfCall } from './functions.ts'
 import { declareRow } from './row-source.ts'
@@ -142,7 +142,8 @@ export class CodeWriter {
 
   /** Writes statements that compute the expression; returns the variable (or null, true, false) that holds it. */
   value(e: Expression): string {
-    if (this.#isInGiven || (e.kind !== 'call' && e.kind !== 'array') || !this.#isGiven(e)) return this.#computed(e)
+    const isCostly = e.kind === 'call' || e.kind === 'array' || e.kind === 'coerce-io'
+    if (this.#isInGiven || !isCostly || !this.#isGiven(e)) return this.#computed(e)
     // `lower($1)` is computed for the first row that asks for it.
     const kept = this.fresh('g')
     this.#setup.push(`let ${kept}`)
@@ -162,6 +163,8 @@ export class CodeWriter {
     const { catalog } = this.#env
     let parts: readonly Expression[] | undefined
     if (e.kind === 'array') parts = e.elements
+    else if (e.kind === 'coalesce' || e.kind === 'min-max') parts = e.args
+    else if (e.kind === 'coerce-io' && isImmutableByText(e.arg.type, e.type)) parts = [e.arg]
     else if (e.kind === 'relabel' && domainRules(catalog, e.type) === undefined) parts = [e.arg]
     else if (e.kind === 'call' && isBuiltIn(e.function) && catalog.function(e.function)?.volatility === 'i')
       parts = e.args
