@@ -44,10 +44,10 @@ export class StatementCache {
   readonly shapes: ShapeCache
   readonly #keeps: (statement: Statement) => void
 
-  constructor(database: Oid, keeps: (statement: Statement) => void) {
+  constructor(database: Oid, grows: (characters: number) => void) {
     this.database = database
-    this.#keeps = keeps
-    this.shapes = new ShapeCache(keeps)
+    this.#keeps = (statement) => grows(weightOf(statement))
+    this.shapes = new ShapeCache(this.#keeps, grows)
   }
 
   keepSimple(text: string, statement: Statement): void {
@@ -108,7 +108,7 @@ export class StatementCaches {
     }
     const key = `${database}|${path.join(',')}|${planning}`
     let cache = this.#caches.get(key)
-    if (cache === undefined) this.#caches.set(key, (cache = new StatementCache(database, this.#keeps)))
+    if (cache === undefined) this.#caches.set(key, (cache = new StatementCache(database, this.#grows)))
     return cache
   }
 
@@ -128,17 +128,20 @@ export class StatementCaches {
     }
   }
 
-  readonly #keeps = (statement: Statement): void => {
-    this.#characters += weightOf(statement)
+  readonly #grows = (characters: number): void => {
+    this.#characters += characters
     if (this.#characters >= CHARACTERS_BETWEEN_SWEEPS) this.#forgetSurplus()
   }
 
   #forgetSurplus(): void {
     this.#characters = 0
-    const lists = [...this.#caches.values()].flatMap((cache) => cache.lists())
-    const share = ALL_CHARACTERS / lists.flat().reduce((sum, statement) => sum + weightOf(statement), 0)
+    const caches = [...this.#caches.values()]
+    const ofShapes = caches.reduce((sum, { shapes }) => sum + shapes.weight, 0)
+    const lists = caches.flatMap((cache) => cache.lists())
+    const share = ALL_CHARACTERS / lists.flat().reduce((sum, statement) => sum + weightOf(statement), ofShapes)
     if (share >= 1) return
     for (const list of lists) for (const statement of list.slice(Math.floor(list.length * share))) statement.forget?.()
+    for (const { shapes } of caches) shapes.shrinkTo(share)
   }
 }
 

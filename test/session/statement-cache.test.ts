@@ -3,9 +3,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import type { CatalogStore } from '../../sql/catalog/store/store.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
 import { shapeOf } from '../../sql/session/lifting/shape.ts'
 import type { Sink } from '../../sql/session/session.ts'
+import { ownCaches } from '../../sql/session/statement-cache.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let embedded: Embedded
@@ -59,4 +61,14 @@ test('what a session with temporary tables has kept ends with it', async () => {
   runInNewContext('gc')()
   // The session that ran last may still be pointed to.
   expect(caches.filter((cache) => cache.deref() !== undefined).length).toBeLessThanOrEqual(1)
+})
+
+test('shapes without statements count towards the bound of all paths', () => {
+  const all = ownCaches({ version: 1 } as CatalogStore)
+  const caches = Array.from({ length: 16 }, (_, i) => all.of(session.databaseOid, [], `${i}`).shapes)
+  for (let i = 0; i < 100; i++) {
+    const sql = `select 1 as c${i}${' '.repeat(10_000)}`
+    for (const shapes of caches) shapes.lift(shapeOf(sql)!, { SelectStmt: {} }, sql, 1)
+  }
+  expect(caches.reduce((sum, { weight }) => sum + weight, 0)).toBeLessThan(6_000_000)
 })

@@ -18,7 +18,8 @@ import { fixedText, literalAt, type Shape } from './shape.ts'
 import { type Spot, spotsOf, withParameters } from './spots.ts'
 
 const SHAPES = 1000
-const KEY_CHARACTERS = 1_000_000
+/** Shapes are weighed as statements are, in characters of text (statement-cache.ts). */
+const CHARACTERS = { all: 1_000_000, shape: 20, literal: 2 }
 const STATEMENTS_PER_SHAPE = 50
 const ROLES_PER_STATEMENT = 8
 /** A literal is lifted when it has had so many values. A few plans with constants serve better than one that is in doubt. */
@@ -94,13 +95,24 @@ class Known {
 export class ShapeCache {
   readonly #shapes = new LRUCache<string, Known>({
     max: SHAPES,
-    maxSize: KEY_CHARACTERS,
-    sizeCalculation: (_, key) => key.length,
+    maxSize: CHARACTERS.all,
   })
   readonly #keeps: ((statement: Statement) => void) | undefined
+  readonly #grows: ((characters: number) => void) | undefined
 
-  constructor(keeps?: (statement: Statement) => void) {
+  constructor(keeps?: (statement: Statement) => void, grows?: (characters: number) => void) {
     this.#keeps = keeps
+    this.#grows = grows
+  }
+
+  /** Of what is known of the shapes, without their statements. */
+  get weight(): number {
+    return this.#shapes.calculatedSize
+  }
+
+  shrinkTo(share: number): void {
+    const weight = this.weight * share
+    while (this.weight > weight) this.#shapes.pop()
   }
 
   /** Those of the shape that was used last come first. */
@@ -119,7 +131,11 @@ export class ShapeCache {
   lift(shape: Shape, written: Node, sql: string, catalogVersion: number): Lifted | undefined {
     if (!LIFTABLE.has(tagOf(written)) || !makeStatement(written, sql, sql, []).isQuery) return undefined
     let known = this.#shapes.get(shape.key)
-    if (known === undefined) this.#shapes.set(shape.key, (known = new Known()))
+    if (known === undefined) {
+      const size = CHARACTERS.shape + shape.key.length + CHARACTERS.literal * shape.values.length
+      this.#grows?.(size)
+      this.#shapes.set(shape.key, (known = new Known()), { size })
+    }
     if (!known.note(shape)) return undefined
     const { spots: all, isSearch } = spotsOf(written)
     const spots = known.choose(shape, located(all, shape, sql), catalogVersion)
