@@ -431,6 +431,7 @@ test.each([
   "with made as (insert into spans (h) values ('5') returning h) table made",
   "select a from t where '2020-01-01 05:30Z' between d - 100 and ts order by a",
   "select a from t where '2020-01-01 05:00Z' not in (d, ts) order by a",
+  'select a from t where s::int = nullif(20, 20)',
   "select a from t where 's1 ' in (c, s) order by a",
   "select a from t where s::int = 1 or 'all' = 'all' order by a",
 ])('a literal is no parameter in %s', same)

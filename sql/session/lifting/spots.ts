@@ -121,7 +121,8 @@ const keepsPlain = (node: Node): boolean =>
 function partsOf(node: Node): readonly (Node | undefined)[] {
   if ('List' in node) return node.List.items ?? []
   if ('ResTarget' in node) return [node.ResTarget.val]
-  if ('A_Expr' in node) return [node.A_Expr.lexpr, node.A_Expr.rexpr]
+  // A NULL that NULLIF makes of constants spares the other side of its comparison.
+  if ('A_Expr' in node && node.A_Expr.kind !== 'AEXPR_NULLIF') return [node.A_Expr.lexpr, node.A_Expr.rexpr]
   if ('TypeCast' in node) return [node.TypeCast.arg]
   if ('FuncCall' in node) return node.FuncCall.args ?? []
   if ('NamedArgExpr' in node) return [node.NamedArgExpr.arg]
