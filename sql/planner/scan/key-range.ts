@@ -14,7 +14,7 @@ import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
 import { sameExpression, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { conjunction, conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
 import { elementsIn, INTEGERS, TIMES } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { impliedBounds } from './implied-bounds.ts'
@@ -100,8 +100,8 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
   // Operators are known by the families of b-trees.
   const isOfFamilyOf = (key: IndexKey, family: Oid | undefined): boolean =>
     isHash || byEntries(family) === byEntries(catalog.opclass(key.opclass)?.family)
-  /** What a comparison of rows says of the keys behind the one at which it begins. */
-  const furtherOf = ({ source, strategy }: ColumnCondition): Pick<RangeBound, 'further'> => {
+  /** What a comparison of rows says of the keys behind the one at which it begins. `when`: else the range begins elsewhere. */
+  const furtherOf = ({ source, strategy }: ColumnCondition, when?: Expression): Pick<RangeBound, 'further'> => {
     const row = origins.get(source)!
     const further: Expression[] = []
     for (let i = 1; row.kind === 'row-compare' && i < row.left.length; i++) {
@@ -111,7 +111,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       if (key.descending !== keys[equal.length]!.descending || match.strategy > 3 !== strategy > 3) break
       if (!isKeyOf(r, key, match.column) || !isOfFamilyOf(key, match.family)) break
       if (!isComparable(catalog.baseType(key.type), catalog.baseType(match.value.type))) break
-      further.push(outerOnly(match.value))
+      further.push(outerOnly(nullUnless(when, match.value)))
     }
     return further.length === 0 ? {} : { further }
   }
@@ -169,8 +169,17 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     const [ofLower, ofUpper] = [rivals.filter((each) => each.strategy > 3), rivals.filter((each) => each.strategy < 3)]
     const together = (list: readonly ColumnCondition[]): RangeBound | undefined => {
       const tightest = tightestAtRunTime(list)
-      if (tightest !== undefined) for (const { source } of list) use(source, false)
-      return tightest && { expression: outerOnly(tightest), inclusive: true }
+      if (tightest === undefined) return undefined
+      const inclusive = list.some(isInclusive)
+      if (inclusive && !isInclusive(list[0]!) && rowsPerValue(r, list[0]!.column) > TIES_MAX) return undefined
+      for (const { source } of list) use(source, false)
+      const row = list.find(({ source }) => origins.get(source)!.kind === 'row-compare')
+      const equals = row && catalog.btree(tightest.type)?.eq
+      return {
+        expression: outerOnly(nullUnless(allPresent(list), tightest)),
+        inclusive,
+        ...(equals && furtherOf(row, comparison(catalog.operator(equals)!, row.value, tightest))),
+      }
     }
     lower = together(ofLower)
     upper = together(ofUpper)
@@ -182,7 +191,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       if (!isLower && !isUpper) continue
       const isExact = exact.includes(match)
       const bound = isExact
-        ? { expression: outerOnly(value), inclusive: strategy === 2 || strategy === 4, ...furtherOf(match) }
+        ? { expression: outerOnly(value), inclusive: isInclusive(match), ...furtherOf(match) }
         : { expression: outerOnly(value), inclusive: true, as: type }
       if (isLower) lower = bound
       if (isUpper) upper = bound
@@ -215,6 +224,39 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     held: r.estimator.share(predicate, r.relations),
     share: r.estimator.share([...asked, ...beside], r.relations),
   }
+}
+
+const isInclusive = ({ strategy }: ColumnCondition): boolean => strategy === 2 || strategy === 4
+
+/** One bound for `a > $1 AND a >= $2` reads the rows with $1 in vain. With more of them, the first stays alone. */
+const TIES_MAX = 1000
+
+function rowsPerValue({ estimator, relations, relation }: ScanRequest, column: Expression): number {
+  const table = relations[relation]
+  const rows = table?.kind === 'table' ? estimator.rowsOf(table.oid) : 1
+  return rows / estimator.distinct(column, relations, rows)
+}
+
+/** GREATEST and LEAST ignore a NULL, but such a bound leaves nothing to read. */
+const allPresent = (bounds: readonly ColumnCondition[]): Expression | undefined =>
+  conjunction(
+    bounds
+      .filter(({ value }) => value.kind !== 'const')
+      .map(({ value }) => ({
+        kind: 'is-null',
+        arg: value,
+        negated: true,
+        argIsRow: false,
+        type: OID.bool,
+        typmod: -1,
+      })),
+  )
+
+function nullUnless(when: Expression | undefined, then: Expression): Expression {
+  if (when === undefined) return then
+  const typed = { type: then.type, typmod: -1 }
+  const otherwise: Expression = { kind: 'const', value: null, ...typed }
+  return { kind: 'case', arg: undefined, whens: [{ when, then }], otherwise, ...typed }
 }
 
 /** These two are of the bounds at one end of a column: a filter by date and a page's cursor, say. Any of them is a right one. */
