@@ -11,7 +11,7 @@ import { conjuncts, neverFails, relationsIn, runsForEachRow } from '../condition
 import { COST, type Estimator } from '../estimate.ts'
 import type { Level } from '../level.ts'
 
-/** `keys`: the subquery's sides of its equalities with the outer row. `rest`: its other conditions. */
+/** `keys`: both sides of its equalities with the outer row, each as of its own level. `rest`: its other conditions. */
 export type Pays = (
   exists: Expression & { kind: 'subquery' },
   keys: readonly Expression[],

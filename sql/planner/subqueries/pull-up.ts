@@ -326,7 +326,7 @@ function existsToAny(level: Level, e: Expression, pays: Pays): Expression {
     pairs.some((pair) => hasIndexOn(level, inner, pair.inner)) &&
     !pays(
       e,
-      pairs.map((pair) => pair.inner),
+      pairs.flatMap((pair) => [pair.inner, raiseExpression(pair.outer, -1)]),
       rest,
     )
   )

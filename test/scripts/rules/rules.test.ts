@@ -120,3 +120,8 @@ test('an alternative that is NULL does not hide an index', async () => {
     'Index Cond: (id = 5)',
   )
 })
+
+test('an EXISTS that an index answers casts nothing of outer rows without a partner', async () => {
+  const inner = "SELECT FROM line l WHERE l.orders = o.id AND l.number = 7 AND l.price = ('x' || o.day)::int"
+  expect((await without('', `SELECT count(*) FROM orders o WHERE id = 1 OR EXISTS (${inner})`)).rows).toContain('1')
+})
