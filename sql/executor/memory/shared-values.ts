@@ -10,6 +10,9 @@ export const WIDE_BYTES = 2048
 const ALL_BYTES_MAX = 16 << 20
 const RECENT_MAX = 8
 const VALUES_MAX = 1024
+/** V8 hashes a longer string by its length alone, so a map compares it with all others of that length. */
+const HASHED_LENGTH_MAX = 16_383
+const SAME_LENGTH_MAX = 8
 
 export class SharedValues {
   readonly values: Value[] = []
@@ -24,10 +27,17 @@ export class SharedValues {
     for (const seen of this.#recent) {
       if (seen.value !== value || seen.bytes > this.#room || this.values.length >= VALUES_MAX) continue
       this.#room -= seen.bytes
+      if (typeof value === 'string' && value.length > HASHED_LENGTH_MAX) this.#limitSameLength(value.length)
       this.#numbers.set(value, this.values.length)
       return this.values.push(value) - 1
     }
     return undefined
+  }
+
+  /** The oldest is no longer looked for. Files that name it can still be read. */
+  #limitSameLength(length: number): void {
+    const alike = [...this.#numbers.keys()].filter((each) => typeof each === 'string' && each.length === length)
+    if (alike.length >= SAME_LENGTH_MAX) this.#numbers.delete(alike[0]!)
   }
 
   written(value: Value, bytes: number): void {
