@@ -252,7 +252,7 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
 
   test('a plan for the values that come again serves no others', async () => {
     const query =
-      'select id from t where ($1::int is null or id = $1) and ($2::int is null or a = $2) and ($3::int is null or b = $3)'
+      'select id from t where ($1::int is null or id = $1) and ($2::int is null or a = $2) and ($3::int is null or b = $3) order by -id'
     for (let i = 0; i < 60; i++)
       await expectSame(query, i % 3 === 0 ? [i, null, null] : [null, i >> 2, i % 5 === 0 ? i % 13 : null])
   })

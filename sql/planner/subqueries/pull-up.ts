@@ -313,17 +313,21 @@ function existsToAny(level: Level, e: Expression, pays: Pays): Expression {
   const bare = forExists(level, inner)
   if (!isSimple(level, bare)) return e
   const rest: Expression[] = []
+  let isIndexed = false
   const pairs: { outer: Expression; inner: Expression; function: Oid; operator: Oid }[] = []
   for (const each of conjuncts(inner.where)) {
     const pair = equalityAcross(level, each)
     if (pair === undefined) rest.push(each)
-    else pairs.push(pair)
+    else {
+      pairs.push(pair)
+      isIndexed ||= each.kind === 'call' && each.args.some((side) => isInner(side) && hasIndexOn(level, inner, side))
+    }
   }
   if (pairs.length === 0) return e
   const left: Query = { ...bare, where: undefined }
   if (readsOutside([left.from, left.relations, rest], 0) || callsVolatile(level, rest)) return e
   if (
-    pairs.some((pair) => hasIndexOn(level, inner, pair.inner)) &&
+    isIndexed &&
     !pays(
       e,
       pairs.flatMap((pair) => [pair.inner, raiseExpression(pair.outer, -1)]),
