@@ -172,6 +172,41 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, visits)).toEqual([2, 3].map((at) => [at, '1970-01-01 09:00:00']))
   })
 
+  test('finds rows by keys of any type, also where they are rounded here', async () => {
+    const schema = (
+      digits: string,
+    ) => `create extension ltree; create extension citext; create type pair as (a int, b int);
+      create type mood as enum ('ok'); create domain feeling as mood;
+      create table keyed (path ltree, mail citext, pair pair, rel regclass, feeling feeling, code char(3), bits bit(2),
+        price numeric${digits}, n int, primary key (path, mail, pair, rel, feeling, code, bits, price))`
+    await ask(publisher, `${schema('')}; create publication keyed for table keyed`)
+    await ask(here, schema('(9,2)'))
+    await ask(here, `${create} keyed with (copy_data = false)`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription feed')))
+    await ask(
+      publisher,
+      `insert into keyed select 'a.b', 'Ann', '(1,)', 'keyed', 'ok', 'ab', '10', n + 0.555, n from generate_series(1, 2) n;
+       delete from keyed where n = 2; update keyed set n = 7`,
+    )
+    await untilAnswer(here, 'select price, n from keyed', [['1.56', 7]])
+  })
+
+  test('goes by the key that a table has here by now, under REPLICA IDENTITY FULL', async () => {
+    const table = 'create table whole (id int primary key, team int, note text)'
+    const rows = 'select whole::text from whole order by 1'
+    await ask(publisher, `${table}; alter table whole replica identity full; create publication whole for table whole`)
+    await ask(publisher, "insert into whole values (1, 1, 'a'), (2, 1, 'b')")
+    await ask(here, `${table}; insert into whole values (1, 1, 'other'), (2, 1, 'other')`)
+    await ask(here, `${create} whole with (copy_data = false)`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription feed')))
+    await ask(publisher, 'update whole set team = 2 where id = 1; delete from whole where id = 2')
+    await untilAnswer(here, rows, [['(1,2,a)']])
+    for (const server of [here, publisher])
+      await ask(server, 'alter table whole drop constraint whole_pkey, add primary key (id, team)')
+    await ask(publisher, "insert into whole values (1, 3, 'c'); delete from whole where team = 2")
+    await untilAnswer(here, rows, [['(1,3,c)']])
+  })
+
   test('does not delete by the part of a key that is not generated', async () => {
     const table =
       'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'

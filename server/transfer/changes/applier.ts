@@ -11,6 +11,7 @@ import type pg from 'pg'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted } from '../formats.ts'
 import { BrokenOff, type Change, type PartialRow, type Row } from './change.ts'
+import { isAmong, type KeyColumn, Keys } from './keys.ts'
 import type { Table } from './tables.ts'
 
 /** Of one statement, or one message of a COPY. */
@@ -27,10 +28,13 @@ interface Gathered {
 export class Applier {
   readonly #client: pg.ClientBase
   readonly #gathered = new Map<Table, Gathered>()
+  readonly #keys: Keys
+  readonly #keyColumns = new Map<Table, readonly KeyColumn[]>()
   #isNet = false
 
   constructor(client: pg.ClientBase) {
     this.#client = client
+    this.#keys = new Keys(client)
   }
 
   /** `isWhole`: no transaction of the source is incomplete after these. */
@@ -64,8 +68,14 @@ export class Applier {
     if (added.get(key)?.push(whole) === undefined) added.set(key, [whole])
   }
 
+  async #keyColumnsOf(table: Table): Promise<readonly KeyColumn[]> {
+    if (!this.#keyColumns.has(table)) this.#keyColumns.set(table, await this.#keys.columnsOf(table))
+    return this.#keyColumns.get(table)!
+  }
+
   async #read(table: Table, old: PartialRow): Promise<Row> {
-    const text = `SELECT ${table.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(table)} WHERE ${isRow(table, old)} LIMIT 1`
+    const key = await this.#keyColumnsOf(table)
+    const text = `SELECT ${table.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, old)} LIMIT 1`
     const [row] = (await this.#client.query<(string | null)[]>({ text, rowMode: 'array', types: AS_TEXT })).rows
     if (row === undefined) throw lacksRow(table)
     return row
@@ -74,7 +84,8 @@ export class Applier {
   async #delete(table: Table, rows: readonly PartialRow[]): Promise<void> {
     for (let at = 0; at < rows.length; at += ROWS_MAX) {
       const some = rows.slice(at, at + ROWS_MAX)
-      const statements = conditionsFor(table, some).map((where) => `DELETE FROM ONLY ${nameOf(table)} WHERE ${where}`)
+      const conditions = conditionsFor(table, await this.#keyColumnsOf(table), some)
+      const statements = conditions.map((where) => `DELETE FROM ONLY ${nameOf(table)} WHERE ${where}`)
       const results = [await this.#client.query(statements.join(';'))].flat()
       if (results.reduce((sum, { rowCount }) => sum + rowCount!, 0) !== some.length) throw lacksRow(table)
     }
@@ -95,21 +106,22 @@ export const emptying = (table: Table): string =>
   `${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`
 
 /** A condition for that row; without a key, for one of those that are like it. */
-export const isOneRow = (table: Table, row: PartialRow): string =>
-  table.key.length > 0
-    ? isRow(table, row)
-    : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, row)} LIMIT 1)`
+export const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
+  key.length > 0
+    ? isRow(table, key, row)
+    : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, row)} LIMIT 1)`
 
-function conditionsFor(table: Table, rows: readonly PartialRow[]): readonly string[] {
-  const [first, second] = table.key
-  if (first === undefined || second !== undefined) return rows.map((row) => isOneRow(table, row))
-  return [`${quoted(first)} IN (${rows.map((row) => literal(cellOf(table, row, first))).join(', ')})`]
+function conditionsFor(table: Table, key: readonly KeyColumn[], rows: readonly PartialRow[]): readonly string[] {
+  const [first, second] = key
+  if (first === undefined || second !== undefined) return rows.map((row) => isOneRow(table, key, row))
+  const cells = rows.map((row) => cellOf(table, row, first.name))
+  return [isAmong(first, cells)]
 }
 
 /** Without a key texts are compared: not every type has an equality, and 1.0 equals 1.00. */
-function isRow(table: Table, row: PartialRow): string {
-  const { key, columns, types } = table
-  if (key.length > 0) return key.map((name) => `${quoted(name)} = ${literal(cellOf(table, row, name))}`).join(' AND ')
+function isRow(table: Table, key: readonly KeyColumn[], row: PartialRow): string {
+  const { columns, types } = table
+  if (key.length > 0) return key.map((column) => isAmong(column, [cellOf(table, row, column.name)])).join(' AND ')
   const same = (name: string, place: number): string =>
     row[place] === null
       ? `${quoted(name)}::text IS NULL`

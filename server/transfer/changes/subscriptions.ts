@@ -22,6 +22,7 @@ import { literal, nameOf, quoted } from '../formats.ts'
 import { holdTables, readStorage } from '../hold-tables.ts'
 import { emptying, isOneRow } from './applier.ts'
 import { type Change, type Position, SETTINGS } from './change.ts'
+import { type KeyColumn, Keys } from './keys.ts'
 import { Decoder, positionText, type Relation, readPosition, startCommand } from './pgoutput.ts'
 import { copyTable } from './rows.ts'
 import { readTables, type Table } from './tables.ts'
@@ -219,6 +220,7 @@ class Subscriber {
       new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
     let identities = await readIdentities()
     const deferring = new Set((await here.query<{ oid: number }>(DEFERRING)).rows.map(({ oid }) => oid))
+    const keys = new Keys(here)
     for (let isFirst = true; ; await sleep(PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
@@ -226,9 +228,10 @@ class Subscriber {
       await here.query(deferring.size > 0 ? 'BEGIN; SET CONSTRAINTS ALL DEFERRED' : 'BEGIN')
       // Such a row is written anew, with all the columns that its table has here by now.
       if (identities.size > 0) identities = await readIdentities()
+      const keyOf = keyReader(here, keys)
       for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS))
-        await apply(here, piece.changes, identities, deferring)
-      await apply(here, piece.changes, identities, deferring)
+        await apply(here, piece.changes, keyOf, identities, deferring)
+      await apply(here, piece.changes, keyOf, identities, deferring)
       if (!(await this.#commit(here, position, piece.upTo))) return
       position = piece.upTo
       isFirst = false
@@ -309,23 +312,47 @@ function fitted(there: Relation, own: Table | undefined): Table {
   return { ...own, columns: there.columns, key: there.key, types }
 }
 
+type KeyOf = (table: Table) => Promise<readonly KeyColumn[]>
+
+/**
+ * For one transaction: tables may be altered before the next. Under REPLICA IDENTITY FULL the publisher names no key. As in PostgreSQL,
+ * the key here then finds the row, without a scan and whatever its other columns hold.
+ */
+function keyReader(here: pg.Client, keys: Keys): KeyOf {
+  const known = new Map<Table, readonly KeyColumn[]>()
+  return async (table) => {
+    if (!known.has(table)) {
+      await here.query(`LOCK ONLY ${nameOf(table)} IN ROW EXCLUSIVE MODE`)
+      known.set(table, await keys.columnsOf(table.key.length > 0 ? table : { ...table, key: await keys.own(table) }))
+    }
+    return known.get(table)!
+  }
+}
+
 async function apply(
   here: pg.Client,
   changes: readonly Change[],
+  keyOf: KeyOf,
   identities: ReadonlyMap<number, Identities>,
   deferring: ReadonlySet<number>,
 ): Promise<void> {
-  for (let at = 0; at < changes.length; at += STATEMENTS_MAX)
-    await here.query(
-      changes
-        .slice(at, at + STATEMENTS_MAX)
-        .map((change) => statementOf(change, identities.get(change.table.oid), deferring.has(change.table.oid)))
-        .join(';'),
-    )
+  for (let at = 0; at < changes.length; at += STATEMENTS_MAX) {
+    const statements: string[] = []
+    for (const change of changes.slice(at, at + STATEMENTS_MAX)) {
+      const key = 'old' in change ? await keyOf(change.table) : []
+      statements.push(statementOf(change, key, identities.get(change.table.oid), deferring.has(change.table.oid)))
+    }
+    await here.query(statements.join(';'))
+  }
 }
 
 /** As in PostgreSQL, a row that is not here is neither updated nor deleted, and that is no error. */
-function statementOf(change: Change, identities: Identities | undefined, isDeferring: boolean): string {
+function statementOf(
+  change: Change,
+  key: readonly KeyColumn[],
+  identities: Identities | undefined,
+  isDeferring: boolean,
+): string {
   const { table } = change
   const name = nameOf(table)
   // TRUNCATE is refused while checks of the table wait.
@@ -340,10 +367,11 @@ function statementOf(change: Change, identities: Identities | undefined, isDefer
     throw new Error(
       `the key of ${name} has a generated column, which is not sent: subscribe anew after REPLICA IDENTITY FULL there`,
     )
-  const where = isOneRow(table, old)
+  const where = isOneRow(table, key, old)
   if (row === undefined) return `DELETE FROM ONLY ${name} WHERE ${where}`
+  const isCompared = (column: string): boolean => key.length === 0 || key.some((each) => each.name === column)
   const isSame = (column: string, place: number): boolean =>
-    row[place] === undefined || ((table.key.length === 0 || table.key.includes(column)) && row[place] === old[place])
+    row[place] === undefined || (isCompared(column) && row[place] === old[place])
   const changed = new Map(
     table.columns.flatMap((column, place) => (isSame(column, place) ? [] : [[column, value(row[place])] as const])),
   )
