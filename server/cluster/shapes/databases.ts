@@ -44,6 +44,16 @@ const UNDECLARED = `SELECT format('%I.%I', nspname, relname) AS name,
     AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') ORDER BY 1`
 const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step, seqmin::text AS least, seqmax::text AS most
   FROM pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid`
+/** The columns of numbers that own a sequence, or name it in their defaults. Those of one that cycles do not tell where it stands. */
+const FILLED_COLUMNS = `SELECT format('%s %I.%I', CASE relkind WHEN 'r' THEN 'ONLY' END, nspname, relname) AS relation,
+    quote_ident(attname) AS name, seqmin::text AS least, seqmax::text AS most
+  FROM (SELECT refobjid, refobjsubid FROM pg_depend
+      WHERE classid = 'pg_class'::regclass AND objid = $1::regclass AND refclassid = 'pg_class'::regclass
+    UNION SELECT adrelid, adnum FROM pg_depend JOIN pg_attrdef d ON d.oid = objid
+      WHERE classid = 'pg_attrdef'::regclass AND refobjid = $1::regclass) AS filled (relid, place),
+    pg_sequence, pg_attribute, pg_type y, ${USERS_RELATIONS} AND relkind IN ('r', 'p')
+    AND c.oid = relid AND attrelid = relid AND attnum = place AND seqrelid = $1::regclass AND NOT seqcycle
+    AND y.oid = atttypid AND ARRAY[y.oid, typbasetype]::regtype[] && '{int2,int4,int8,numeric}'`
 
 interface Sequence {
   readonly name: string
@@ -196,15 +206,18 @@ export class OwnDatabase {
     })
   }
 
-  /** `given`: of all peers; none where they never parted. */
-  async restore(given: readonly LastValues[]): Promise<void> {
+  /** `given`: of all peers; none where they never parted. `hasLostPeers`: but for those that were removed. */
+  async restore(given: readonly LastValues[], hasLostPeers = false): Promise<void> {
     if (!(await this.isDeclared())) return
     await this.#run(async (sql) => {
       const text = 'SELECT name, step::text FROM alopex_sync.apart WHERE to_regclass(name) IS NOT NULL'
       for (const { name, step } of await sql.query<{ name: string; step: string | null }>(text)) {
         if (step === null) await sql.execute(`ALTER TABLE ${name} RESET (alopex.sync)`)
         if (step === null || given.length === 0) continue
-        const furthest = given.map((each) => BigInt(each[name]!)).reduce((a, b) => (a < b === Number(step) > 0 ? b : a))
+        const isRising = Number(step) > 0
+        const used = given.map((each) => BigInt(each[name]!))
+        if (hasLostPeers) used.push(...(await furthestInRows(sql, name, isRising)))
+        const furthest = used.reduce((a, b) => (a < b === isRising ? b : a))
         await sql.execute(`ALTER SEQUENCE ${name} INCREMENT BY ${step}`)
         await sql.execute('SELECT setval($1, $2)', [name, String(furthest)])
       }
@@ -218,4 +231,21 @@ export class OwnDatabase {
   close(): Promise<void> {
     return this.#pool.drain()
   }
+}
+
+/**
+ * A peer that was removed cannot say how far it had come in a sequence, but its rows do. A value at the sequence's very end is taken
+ * for a marker that somebody has inserted: going on from there would leave no numbers.
+ */
+async function furthestInRows(sql: Runner, sequence: string, isRising: boolean): Promise<readonly bigint[]> {
+  const values: bigint[] = []
+  const columns = await sql.query<Record<'relation' | 'name' | 'least' | 'most', string>>(FILLED_COLUMNS, [sequence])
+  for (const { relation, name, least, most } of columns) {
+    const [row] = await sql.query<{ value: string | null }>(
+      `SELECT trunc(${isRising ? 'max' : 'min'}(${name})::numeric)::text AS value FROM ${relation}
+        WHERE ${name} > ${least} AND ${name} < ${most}`,
+    )
+    if (row!.value !== null) values.push(BigInt(row!.value))
+  }
+  return values
 }

@@ -589,7 +589,8 @@ export class Helm {
     const restored = this.#changing.then(async () => {
       await this.#peers?.close()
       this.#peers = undefined
-      await this.#inEach((database) => database.restore(given.map((each) => each[database.oid] ?? {})))
+      const givenIn = (oid: number) => given.map((each) => each[oid] ?? {})
+      await this.#inEach((database) => database.restore(givenIn(database.oid), apart!.removed.length > 0))
     })
     this.#changing = restored
     await this.#change(async () => {
