@@ -361,3 +361,17 @@ test('tables of one name are never poured together', async () => {
     USE one; DROP TABLE v; CREATE VIEW v AS SELECT id FROM u;`)
   expect(loaded).toEqual({ tables: 2, rows: 2, left: [] })
 })
+
+test('keys of expressions, partitions and uuids do not cost a table its rows', async () => {
+  const id = '123e4567-e89b-12d3-a456-426655440000'
+  const { db, loaded } = await loadText(`
+    CREATE TABLE t (n int, KEY a ((n + 1)), id uuid, b blob, UNIQUE KEY u (n,(abs(n)) DESC), KEY plain (n, id))
+      ENGINE=InnoDB COMMENT='no partition by day' PARTITION BY HASH (n) PARTITIONS 4;
+    INSERT INTO t VALUES (1,'${id}',NULL);`)
+  expect(loaded.left.map(({ reason }) => reason)).toEqual([
+    't: a key of expressions: KEY a ((n + 1))',
+    't: a key of expressions: UNIQUE KEY u (n,(abs(n)) DESC)',
+    't: its partitions: all rows are in one table',
+  ])
+  expect(await db.query(`SELECT n, id, to_regclass('t_plain') AS key FROM t`)).toEqual([{ n: 1, id, key: 't_plain' }])
+})

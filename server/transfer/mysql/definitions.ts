@@ -21,20 +21,28 @@ export interface Definitions {
   /** One for each definition in `rest`. */
   readonly written: readonly Written[]
   readonly checks: readonly { readonly name: string | undefined; readonly source: string }[]
+  /** What the parser does not take, and the rows can do without. */
+  readonly left: readonly string[]
 }
 
 const GENERATED = /\s(?:GENERATED\s+ALWAYS\s+)?AS\s*(\(_*\))(?:\s*(?:STORED|VIRTUAL|PERSISTENT))?/di
 const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\s*\(_*\)|[-+\w.]+)/di
 const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\s*\(_*\))?/di
 const CHECK = /(?:\bCONSTRAINT\s+(?:(`_*`|\w+)\s+)?)?\bCHECK\s*(\(_*\))(\s*NOT ENFORCED)?/di
+const KEY = /^\s*(?:CONSTRAINT\s+(?:\S+\s+)?)?(?:UNIQUE|KEY|INDEX)\b[^(]*\((_*)\)/di
 
 export function definitionsOf(text: string): Definitions {
   const [from, to] = /\((_*)\)/d.exec(masked(text))?.indices?.[1] ?? []
   if (from === undefined) throw new Error('a table without a list of columns')
   const body = text.slice(from, to)
   const [kept, written, checks]: [string[], Written[], Definitions['checks'][number][]] = [[], [], []]
+  const left: string[] = []
   for (const part of masked(body).matchAll(/[^,]+/g)) {
     let rest = body.slice(part.index, part.index + part[0].length)
+    if (isKeyOfExpressions(rest)) {
+      left.push(`a key of expressions: ${rest.trim()}`)
+      continue
+    }
     const cut = (pattern: RegExp): (string | undefined)[] => {
       const [whole, ...groups] = pattern.exec(masked(rest))?.indices ?? []
       const found = groups.map((range) => range && rest.slice(...range))
@@ -49,7 +57,15 @@ export function definitionsOf(text: string): Definitions {
     written.push({ generated: cut(GENERATED)[0], default: cut(DEFAULT)[0], onUpdate: cut(ON_UPDATE)[0], check, labels })
     kept.push(rest)
   }
-  return { rest: text.slice(0, from) + kept.join(',') + text.slice(to), written, checks }
+  const end = /\bPARTITION\s+BY\b/i.exec(masked(text))?.index
+  if (end !== undefined) left.push('its partitions: all rows are in one table')
+  return { rest: text.slice(0, from) + kept.join(',') + text.slice(to, end), written, checks, left }
+}
+
+/** Such a part has parentheses of its own: `KEY k (id, (lower(name)))`. */
+function isKeyOfExpressions(definition: string): boolean {
+  const parts = KEY.exec(masked(definition))?.indices?.[1]
+  return parts !== undefined && /(?:^|,)\s*\(/.test(masked(definition.slice(...parts)))
 }
 
 function masked(text: string): string {

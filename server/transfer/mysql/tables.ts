@@ -118,11 +118,16 @@ function built(
   rawName: string,
   definitions: NonNullable<TableTree['create_definitions']>,
   options: NonNullable<TableTree['table_options']>,
-  { written, checks }: Definitions,
+  { written, checks, left: unparsed }: Definitions,
 ): MysqlTable {
   const name = utf8(rawName)
   const table = quoted(name)
-  const [before, after, links, left]: [string[], Later[], Later[], string[]] = [[], [], [], []]
+  const [before, after, links, left]: [string[], Later[], Later[], string[]] = [
+    [],
+    [],
+    [],
+    unparsed.map((each) => utf8(each)),
+  ]
   const columns: MysqlColumn[] = []
   for (const [i, definition] of definitions.entries()) {
     if (definition.resource !== 'column') {
@@ -256,6 +261,8 @@ function typeOf(
       return plain(`varchar(${length ?? 1})`)
     case 'JSON':
       return plain('jsonb')
+    case 'UUID':
+      return plain('uuid')
     case 'BIT':
       return { type: `bit(${length ?? 1})`, kind: 'bits', length: length ?? 1 }
     case 'ENUM': {
