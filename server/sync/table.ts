@@ -34,6 +34,9 @@ const FORM = `CASE WHEN a.atttypid < ${FIRST_USER_OID} THEN ${formOf('a.atttypid
 /** A domain over an enum has no "=": it is cast to that enum. */
 const CAST = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (${BASES} SELECT format('::%s.%I', typnamespace::regnamespace, typname)
   FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'e' AND depth > 0) END`
+/** The "=" of regclass and its kin is that of oid, which reads no names: a parameter is cast to the column's type. */
+const NAME_CAST = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} OR a.atttypid::regtype::text ~ '^reg' THEN (
+  ${BASES} SELECT '::pg_catalog.' || type::regtype::text FROM bases WHERE type < ${FIRST_USER_OID} AND type::regtype::text ~ '^reg') END`
 
 /** Of the column `a`: the labels and attributes in its type, by which its values print; NULL where there are none. */
 const SPELLING = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (
@@ -54,6 +57,7 @@ interface Described {
   readonly types: string[]
   readonly forms: Form[]
   readonly casts: string[]
+  readonly nameCasts: string[]
   readonly referenced: string[]
   /** For each column, the schema of its type's "=". */
   readonly schemas: string[]
@@ -67,6 +71,7 @@ const TABLES = `
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
     array_agg(${FORM} ORDER BY a.attnum) AS forms,
     array_agg(coalesce(${CAST}, '') ORDER BY a.attnum) AS casts,
+    array_agg(coalesce(${NAME_CAST}, '') ORDER BY a.attnum) AS "nameCasts",
     array_agg(coalesce((SELECT min(s.nspname::text) FROM pg_catalog.pg_type y
       JOIN pg_catalog.pg_opclass o ON o.opcintype IN (y.oid, y.typbasetype) AND o.opcdefault
       JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
@@ -126,10 +131,11 @@ export class Table {
   readonly #texts: string
   readonly #where: string
   readonly #mayHoldNames: boolean
+  readonly #isKeyedByNames: boolean
 
   constructor(
     work: Work,
-    { relation, trigger, args, columns, types, forms, casts, referenced, schemas, mayHoldNames }: Described,
+    { relation, trigger, args, columns, types, forms, casts, nameCasts, referenced, schemas, mayHoldNames }: Described,
   ) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
@@ -161,7 +167,9 @@ export class Table {
     const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
     this.#keyText = `pg_catalog.to_jsonb(ARRAY[${parts.join(', ')}])::pg_catalog.text`
     this.#texts = `ARRAY[${[this.#keyText, ...this.#columns.map(textOf)].join(', ')}] AS texts`
-    this.#where = key.map((column, i) => `${compared(column)} ${equals(column)} $${i + 1}`).join(' AND ')
+    const keyCasts = key.map((column) => nameCasts[columns.indexOf(column)] ?? '')
+    this.#isKeyedByNames = keyCasts.some((cast) => cast !== '')
+    this.#where = key.map((column, i) => `${compared(column)} ${equals(column)} $${i + 1}${keyCasts[i]}`).join(' AND ')
   }
 
   /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one, until they are joined (twins.ts). */
@@ -226,17 +234,21 @@ export class Table {
   async #write(sign: '+' | '-', key: string, text: string, values: readonly (string | null)[]): Promise<Values> {
     const parameters = [...this.#parts(key), ...values]
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
-    const row = await this.#row(key, text, parameters)
+    // Under the program's path such a key prints otherwise: it is compared when the row is read again.
+    const row = await this.#row(this.#isKeyedByNames ? undefined : key, text, parameters)
     // After an error of the database, the rollback does it.
     const readsAgain = this.#mayHoldNames && sign === '+'
     if (readsAgain || !this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
-    if (row === undefined) throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
-    return (readsAgain ? await this.read(key) : undefined) ?? row
+    const stored = row && readsAgain ? await this.read(key) : row
+    if (row === undefined || (stored === undefined && this.#isKeyedByNames))
+      throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
+    return stored ?? row
   }
 
-  async #row(key: string, text: string, values: readonly (string | null)[]): Promise<Values | undefined> {
+  async #row(key: string | undefined, text: string, values: readonly (string | null)[]): Promise<Values | undefined> {
     const [row] = await this.#sql.query<{ texts: (string | null)[] }>(text, values)
-    return row?.texts[0] === key ? new Map(this.#columns.map((column, i) => [column, row.texts[i + 1]!])) : undefined
+    if (row === undefined || (key !== undefined && row.texts[0] !== key)) return undefined
+    return new Map(this.#columns.map((column, i) => [column, row.texts[i + 1]!]))
   }
 
   #own(values: Values): [string[], (string | null)[]] {

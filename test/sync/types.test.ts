@@ -81,3 +81,15 @@ test.each([
   await inSync(a)
   expect(await agreed([a, b], 'SELECT id::text, v FROM t')).toEqual([[first, 3]])
 })
+
+test('keys may be names of objects', async () => {
+  const [a, b] = await pair(`CREATE DOMAIN tongue AS regconfig;
+    CREATE TABLE t (rel regclass, tongue tongue, n int, PRIMARY KEY (rel, tongue)); INSERT INTO t VALUES ('t', 'simple', 0);
+    ALTER TABLE t SET (alopex.sync = on)`)
+  await a.sql(`INSERT INTO t VALUES ('t', 'english', 1), ('t', 'german', 2), ('pg_class', 'german', 3)`)
+  await inSync(a)
+  await b.sql('DELETE FROM t WHERE n = 2; UPDATE t SET n = n + 10')
+  await inSync(a)
+  const rows = await agreed([a, b], 'SELECT t::text FROM t ORDER BY n')
+  expect(rows.join(' ')).toBe('(t,simple,10) (t,english,11) (pg_class,german,13)')
+})
