@@ -69,7 +69,7 @@ export class Keys {
   }
 }
 
-/** A condition that the column's index serves. Texts stay bare where they can: statements with casts do not share their plans. */
+/** A condition that the column's index serves. Texts stay bare where they can: statements with some casts do not share their plans. */
 export function isAmong(key: KeyColumn, cells: readonly (string | null)[]): string {
   const { name, type, isEnumDomain, isMisread, schema } = key
   const column = isEnumDomain ? `${quoted(name)}::${type}` : quoted(name)
