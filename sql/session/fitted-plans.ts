@@ -164,6 +164,9 @@ export const parametersIn = (tree: unknown): number[] =>
 
 /** A range or a search that no variant tells apart may find any number of rows, which joins and the first of an order depend on. */
 function restsOnGuess(nodes: readonly Plan[], peeks: readonly Peek[]): boolean {
+  // A search by terms is quicker with its own plan, by about as much as planning takes.
+  const searches = nodes.map((node) => node.kind === 'bitmap-scan' && node.source.kind === 'index' && node.source)
+  if (parametersIn(searches).length > 0) return true
   if (nodes.filter(({ kind }) => kind.endsWith('-scan') || kind === 'limit').length < 2) return false
   const peeked = parametersIn(peeks.map(({ comparison }) => comparison))
   const asked = nodes.map((node) =>
