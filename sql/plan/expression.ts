@@ -57,6 +57,8 @@ export type Expression =
       readonly written?: readonly WrittenArgument[]
       /** Planner: tells a volatile call from an equal one before it. */
       readonly repetition?: number
+      /** Executor: the built-in body that runs in place of the function's own. */
+      readonly body?: string
     } & Typed)
   /** Binary-compatible: the same value under another type; between integer and oid, the same bits (`signChange`). */
   | ({ readonly kind: 'relabel'; readonly arg: Expression; readonly display: Display } & Typed)

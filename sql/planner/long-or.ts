@@ -9,8 +9,9 @@
 import type { Catalog } from '../catalog/catalog.ts'
 import { collationOf } from '../plan/collation.ts'
 import type { Call, Expression } from '../plan/expression.ts'
-import { sameExpression, withoutTextLabel } from '../plan/walk.ts'
+import { sameExpression, some, withoutTextLabel } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
+import { TSVECTOR } from '../types/tsearch/lexeme-reader.ts'
 import { conjuncts, isByValue } from './conditions.ts'
 import type { Shared } from './level.ts'
 import { isRepeatable } from './repeatable.ts'
@@ -20,12 +21,15 @@ const GROUP_SIZE = 32
 
 const BOOLEAN = { type: OID.bool, typmod: -1 } as const
 
-/** For costs: a condition counts as one test of a row, but a long OR as one for each alternative. */
+/** For costs: a condition counts as one test of a row, but a long OR as one for each alternative, and parsing a text as many. */
 export const testsIn = (conditions: readonly Expression[]): number =>
   conditions.reduce((sum, e) => {
     const count = alternativesOf(e).length
-    return sum + (count > GROUP_SIZE ? count : 1)
+    return sum + (count > GROUP_SIZE ? count : 1) + (some(e, parsesText) ? PARSING_TESTS : 0)
   }, 0)
+
+const PARSING_TESTS = 100
+const parsesText = (e: Expression): boolean => e.kind === 'call' && e.type === TSVECTOR
 
 const alternativesOf = (e: Expression): Expression[] => (e.kind === 'or' ? e.args.flatMap(alternativesOf) : [e])
 

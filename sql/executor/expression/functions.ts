@@ -240,6 +240,7 @@ export const readsTables = (row: FunctionRow | undefined): boolean => READING.ha
 
 export function siteOfCall(catalog: Catalog, e: Call): CallSite {
   const site = callSite(catalog, e.function, e.args, e.type, e.variadic)
+  if (e.body !== undefined) return { ...site, body: functionBodies.get(e.body) }
   const row = catalog.function(e.function)
   if (row?.acl !== undefined && !isRunBySession(row) && site.body !== undefined)
     return { ...site, body: withExecute(site.body, row) }

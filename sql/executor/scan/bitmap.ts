@@ -6,11 +6,12 @@ import { addPackedKeys, hasPacks } from '../../access/packs.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { BitmapSource } from '../../plan/plan.ts'
 import type { Settings } from '../../types/settings.ts'
+import { TSVECTOR } from '../../types/tsearch/lexeme-reader.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { BATCH_ROWS, type Execution, type Instruments, type Pause, SLICE_OVER } from '../operator.ts'
 import { boundValue } from './bound-value.ts'
-import { inAll, inSome, LOOSE, PACKED, type Searching, searchTerms } from './term-search.ts'
+import { inAll, inSome, LOOSE, PACKED, type Part, type Searching, searchTerms } from './term-search.ts'
 
 type Rows = readonly string[] | undefined
 type Finding = Searching<string>
@@ -107,14 +108,23 @@ interface ColumnSearch {
 export const proposedRows = (x: Execution, index: RelationRow, search: ColumnSearch) =>
   pausing(x, searchIndex(x, index, [search]))
 
+/** A row that is proposed in vain has its whole text parsed, which takes so many times as long as another check. */
+const PARSING_COST = 50
+
+const partOf = <T extends string | number>(part: Part<T>, { index }: RelationRow): Part<T> =>
+  index!.keys.some(({ expression }) => expression?.type === TSVECTOR)
+    ? { ...part, checkCost: part.checkCost * PARSING_COST }
+    : part
+
 function* searchIndex(x: Execution, index: RelationRow, searches: readonly ColumnSearch[]): Finding {
   x.refuseMoved?.(x.catalog, index.index!.table)
   const counters = x.counters.relation(index.oid)
   counters.scans++
   const prefix = entryPrefix(x.catalog.databaseOid, index)
+  const part = partOf(LOOSE, index)
   const loose = inAll(
-    LOOSE,
-    searches.map(({ key, search }) => searchTerms(x.txn, LOOSE, prefix + columnByte(key), search)),
+    part,
+    searches.map(({ key, search }) => searchTerms(x.txn, part, prefix + columnByte(key), search)),
   )
   const found = yield* inSome(LOOSE, [loose, searchPacks(x, index, searches)], 1)
   counters.rowsRead += found?.length ?? 0
@@ -125,9 +135,10 @@ function* searchPacks({ txn, catalog }: Execution, index: RelationRow, searches:
   const directory = directoryPrefix(catalog.databaseOid, index)
   if (!hasPacks(txn, directory)) return []
   const prefix = packPrefix(catalog.databaseOid, index)
+  const part = partOf(PACKED, index)
   const numbers = yield* inAll(
-    PACKED,
-    searches.map(({ key, search }) => searchTerms(txn, PACKED, prefix + columnByte(key), search)),
+    part,
+    searches.map(({ key, search }) => searchTerms(txn, part, prefix + columnByte(key), search)),
   )
   if (numbers === undefined) return undefined
   const keys: string[] = []

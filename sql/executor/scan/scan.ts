@@ -79,6 +79,7 @@ import { boundValue, isOfValue } from './bound-value.ts'
 import { type CtidCondition, ctidCondition } from './ctid-condition.ts'
 import { IndexPages, type IndexSource, indexWay, keysIn, NARROW_ROWS_MIN, rowsOfKeys } from './index-pages.ts'
 import { type PassingIndex, passingIndex } from './passing-index.ts'
+import { withSkimming } from './skimmed.ts'
 import { withSmallTable } from './small-table.ts'
 import { soughtBy } from './sought.ts'
 import type { Searching } from './term-search.ts'
@@ -111,7 +112,7 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
     // Such a row may have to be evaluated again or handed on alone, which a page's loop cannot do.
     const { filter, ...whole } = plan
     const input = compileScan({ ...whole, filter: undefined }, env, filter)
-    const predicate = compilePredicate(filter, env)
+    const predicate = compilePredicate(filterOf(plan, env), env)
     return {
       run(x) {
         return filtered(plan, input, predicate, x, isRowByRow)
@@ -162,6 +163,9 @@ export function compileScan(plan: ScanPlan, env: CompileEnv, asked = plan.filter
   }
   return { ...opening((x) => new PageCursor(source, x)), behind: skipping(source) }
 }
+
+const filterOf = (plan: ScanPlan, env: CompileEnv): Expression | undefined =>
+  plan.kind === 'bitmap-scan' ? withSkimming(plan, env.catalog) : plan.filter
 
 const skipping = (source: ScanSource): Operator['behind'] =>
   source.plan.filter === undefined ? (x, skipped) => stepsOf(() => new PageCursor(source, x, skipped), x) : undefined
@@ -418,6 +422,7 @@ class ScanSource {
   readonly valueBytes: number | undefined
   /** Of an index scan, from its first run on. */
   #openIndex: ((x: Execution) => Pages) | undefined
+  readonly #filter: Expression | undefined
   readonly #env: CompileEnv
   readonly #often: CompileEnv
   #code: ((x: Execution) => PageReader) | undefined
@@ -428,6 +433,7 @@ class ScanSource {
     const table = env.catalog.relation(plan.table)
     invariant(table !== undefined, `relation ${plan.table}`)
     this.plan = plan
+    this.#filter = filterOf(plan, env)
     this.table = table
     this.passing = passing
     this.layout = layoutOf(table, env.catalog)
@@ -528,7 +534,7 @@ class ScanSource {
   #walked(x: Execution): PageReader {
     const { plan } = this
     const read = rowReader(this.layout, plan.wanted, plan.table)
-    const holds = compilePredicate(plan.filter, this.#env).bind(x)
+    const holds = compilePredicate(this.#filter, this.#env).bind(x)
     return (page, out) => {
       const { buffer, bytes } = page
       for (let o = 0, next = 0; o < bytes; o = next) {
@@ -580,7 +586,7 @@ class ScanSource {
   #generated(): (x: Execution) => PageReader {
     if (this.#code !== undefined) return this.#code
     const w = this.#writer('b.latin1Slice(o + 16, at)', true)
-    if (this.plan.filter !== undefined) w.condition(this.plan.filter, 'continue')
+    if (this.#filter !== undefined) w.condition(this.#filter, 'continue')
     const row = this.#row(w, undefined)
     w.lines.push(`out.push(${row})`)
     this.#code = built<PageReader>(w, `(page, out) => { ${pageLoop(w)} }`)
@@ -590,7 +596,7 @@ class ScanSource {
   loop<S>(body: LoopBody): PageLoop<S> {
     const w = this.#writer('b.latin1Slice(o + 16, at)', true)
     const without = w.lines.length
-    if (this.plan.filter !== undefined) w.condition(this.plan.filter, 'continue')
+    if (this.#filter !== undefined) w.condition(this.#filter, 'continue')
     const { before, after } = body(w)
     const countOnly = w.lines.length === without
     const loop = countOnly ? '' : pageLoop(w)
@@ -633,7 +639,7 @@ class ScanSource {
   #walkedSingle(): (x: Execution) => RecordReader {
     const { plan } = this
     const read = rowReader(this.layout, plan.wanted, plan.table)
-    const predicate = compilePredicate(plan.filter, this.#env)
+    const predicate = compilePredicate(this.#filter, this.#env)
     return (x) => {
       const holds = predicate.bind(x)
       return (buffer, at, key) => {
@@ -646,7 +652,7 @@ class ScanSource {
 
   #generatedSingle(targets: readonly Expression[] | undefined): (x: Execution) => RecordReader {
     const w = this.#writer('key', false)
-    if (this.plan.filter !== undefined) w.condition(this.plan.filter, 'return undefined')
+    if (this.#filter !== undefined) w.condition(this.#filter, 'return undefined')
     const row = this.#row(w, targets)
     return built(w, `(b, at, key, next) => { const v = ${w.bind(viewOf)}(b); ${w.lines.join('\n')}\nreturn ${row} }`)
   }

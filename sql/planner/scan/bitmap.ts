@@ -74,7 +74,9 @@ export function bitmapPaths(
     // Nothing may see a row before the policies have.
     const rechecked = r.guards.size === 0 ? conditions : []
     const others = r.conditions.filter((e) => !rechecked.includes(e))
-    const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + testsIn(r.conditions) * COST.operator
+    // What one index has answered is quick to check, even of a text (executor/scan/skimmed.ts).
+    const tests = answered.source.kind === 'index' ? conditions.length + testsIn(rest) : testsIn(r.conditions)
+    const perRow = COST.row + 2 * COST.indexRow + COST.seek * 0.4 + tests * COST.operator
     const cost = disabled + 2 * COST.seek * answered.searches + found * perRow
     return pathOf(
       {

@@ -144,15 +144,19 @@ function meaningOf(
   }
 }
 
-function toQuery(
-  config: number,
-  text: string,
-  style: QueryStyle,
-  linked: 'and' | 'phrase',
-  context: CallContext,
-): TsQuery {
-  return readQuery(text, style, meaningOf(configuration(config, context), linked, text, context), noticeOf(context))
+/** A scan asks for the same query with each row: the last one is kept, unless reading it may have given a notice. */
+function queryReader(style: QueryStyle, linked: 'and' | 'phrase') {
+  let last: { readonly dictionaries: Configuration; readonly text: string; readonly query: TsQuery } | undefined
+  return (config: number, context: CallContext, text: string): TsQuery => {
+    const dictionaries = configuration(config, context)
+    if (last?.dictionaries === dictionaries && last.text === text) return last.query
+    const query = readQuery(text, style, meaningOf(dictionaries, linked, text, context), noticeOf(context))
+    if (query.root !== undefined && text.length < LEXEME_BYTES_LIMIT / 4) last = { dictionaries, text, query }
+    return query
+  }
 }
+
+const plainQuery = queryReader('plain', 'and')
 
 /** A function with a configuration as its first argument, and the same with the session's own. */
 function configured<A extends Value[]>(
@@ -262,14 +266,10 @@ function* tokensOf(call: CallInfo, text: string): Iterable<Value> {
 
 export const DOCUMENT_FUNCTIONS: FunctionTable = {
   ...configured('to_tsvector', (config, context, text: string) => toVector(config, text, context)),
-  ...configured('to_tsquery', (config, context, text: string) => toQuery(config, text, 'standard', 'phrase', context)),
-  ...configured('plainto_tsquery', (config, context, text: string) => toQuery(config, text, 'plain', 'and', context)),
-  ...configured('phraseto_tsquery', (config, context, text: string) =>
-    toQuery(config, text, 'plain', 'phrase', context),
-  ),
-  ...configured('websearch_to_tsquery', (config, context, text: string) =>
-    toQuery(config, text, 'web', 'phrase', context),
-  ),
+  ...configured('to_tsquery', queryReader('standard', 'phrase')),
+  ...configured('plainto_tsquery', plainQuery),
+  ...configured('phraseto_tsquery', queryReader('plain', 'phrase')),
+  ...configured('websearch_to_tsquery', queryReader('web', 'phrase')),
   ...configured('jsonb_string_to_tsvector', (config, context, value: Jsonb) =>
     jsonToVector(config, context, ofJsonb(value), KINDS.string),
   ),
@@ -289,7 +289,7 @@ export const DOCUMENT_FUNCTIONS: FunctionTable = {
   ),
   ts_match_tt: bound(({ context }) => (document: string, query: string) => {
     const config = currentConfiguration(context)
-    return matches(toVector(config, document, context), toQuery(config, query, 'plain', 'and', context))
+    return matches(toVector(config, document, context), plainQuery(config, context, query))
   }),
   ts_match_tq: bound(
     ({ context }) =>

@@ -233,8 +233,16 @@ function state(name: string): State {
   return known.get(name)!
 }
 
+const [SPACE, COMMA] = [0x20, 0x2c]
+/** So far back a space is looked for. */
+const WORD_LENGTH_MAX = 256
+
+const isAsciiLetterAt = (text: string, at: number): boolean =>
+  at < text.length && ((text.charCodeAt(at) | 0x20) - 0x61) >>> 0 < 26
+
 export class TokenParser {
   readonly #text: string
+  readonly #base = state('base')
   #reading: Reading
   #start = 0
   #hostOnly = false
@@ -245,7 +253,7 @@ export class TokenParser {
 
   constructor(text: string, at = 0, from = 'base') {
     this.#text = text
-    this.#reading = { at, length: 0, state: state('base'), back: undefined, tried: -1 }
+    this.#reading = { at, length: 0, state: this.#base, back: undefined, tried: -1 }
     if (from !== 'base') this.#reading = { at, length: 0, state: state(from), back: this.#reading, tried: -1 }
   }
 
@@ -300,12 +308,48 @@ export class TokenParser {
     return at
   }
 
+  /** Most of a text needs no rules: ASCII words before a space or a comma, and one space before such a word. */
+  #findPlain(): boolean {
+    const text = this.#text
+    const reading = this.#reading
+    if (reading.state !== this.#base || this.ignoring) return false
+    let at = reading.at
+    while (isAsciiLetterAt(text, at)) at++
+    if (at === text.length) return false
+    const isWord = at > reading.at
+    const next = text.charCodeAt(at)
+    if (isWord ? next !== SPACE && next !== COMMA : next !== SPACE || !isAsciiLetterAt(text, ++at)) return false
+    this.type = isWord ? TOKEN.asciiword : TOKEN.blank
+    this.length = at - reading.at
+    reading.at = at
+    return true
+  }
+
+  /** Where the next token begins. */
+  get at(): number {
+    return this.#reading.at
+  }
+
+  /** Leaves out text before a place, as far as no later token depends on it: only tags reach across a space. */
+  skipTowards(place: number): void {
+    const reading = this.#reading
+    if (reading.state !== this.#base || this.#hostOnly) return
+    const tag = this.#text.slice(reading.at, place).indexOf('<')
+    if (tag >= 0) reading.at += tag
+    else {
+      const near = Math.max(reading.at, place - WORD_LENGTH_MAX)
+      const space = this.#text.slice(near, place).lastIndexOf(' ')
+      if (space >= 0) reading.at = near + space
+    }
+  }
+
   /** Finds the next token: `type`, `length`, from `#start`. */
   #find(): boolean {
     const end = this.#text.length
     if (this.#reading.at >= end) return false
     this.#start = this.#reading.at
     this.#reading.tried = -1
+    if (this.#findPlain()) return true
     while (this.#reading.at <= end) {
       let reading = this.#reading
       const c = this.#character()

@@ -11,6 +11,7 @@ import { HEADLINE_FUNCTIONS } from './headline.ts'
 import { QUERY_FUNCTIONS } from './query-functions.ts'
 import { tsQueryType } from './query-type.ts'
 import { RANK_FUNCTIONS } from './rank.ts'
+import { SKIM_FUNCTIONS } from './skim.ts'
 import { VECTOR_FUNCTIONS } from './vector-functions.ts'
 import { tsVectorType } from './vector-type.ts'
 
@@ -19,6 +20,7 @@ export function registerTextSearch(): void {
   install(VECTOR_FUNCTIONS)
   install(QUERY_FUNCTIONS)
   install(DOCUMENT_FUNCTIONS)
+  install(SKIM_FUNCTIONS)
   install(RANK_FUNCTIONS)
   install(HEADLINE_FUNCTIONS)
   install(FUSION_FUNCTIONS)
