@@ -23,10 +23,14 @@ async function scansOf(statement: string): Promise<number> {
 const GROUPED =
   'select from orders o where exists (select from lines where order_id = o.id group by id % 2 having sum(id) > o.id)'
 
+const OF_DAY = "select id from lines where to_timestamp(id * 86400.0)::date = date '1970-01-01' + o.id"
+
 test.each([
   GROUPED,
   'select array(select l.id from orders p join lines l on l.order_id = p.id where p.id in (o.id, o.id + 1)) from orders o',
   'select * from orders o left join lateral (select id from lines where order_id = o.id offset 1) l on true',
+  'select array(select id from lines where order_id::text = o.id::text) from orders o',
+  `select array(${OF_DAY}) from orders o`,
   'update orders o set id = (select min(id * o.id) / o.id from lines where order_id = o.id)',
 ])('not for each row: %s', async (statement) => {
   expect(await scansOf(statement)).toBeLessThan(20)
@@ -35,3 +39,14 @@ test.each([
 test('for each row where the hash would take too much memory', async () => {
   expect(await scansOf(`set local work_mem = 64; ${GROUPED}`)).toBe(ORDERS)
 })
+
+test.each(['', 'with lines as materialized (table lines)'])(
+  'hashed days end with their time zone: %s',
+  async (head) => {
+    const zone = "set_config('timezone', case when id > 38 then 'America/Lima' else 'UTC' end, true)"
+    const zoned = `select id, case when id in (1, 39) then ${zone} end as zone, (${OF_DAY}) as line from orders o`
+    expect(
+      await db.ask(`${head} select array_agg(id) filter (where line <> id), max(zone) from (${zoned}) s`),
+    ).toContain('{39,40}')
+  },
+)

@@ -18,6 +18,7 @@ const WORK_MEMS = 16
 interface State {
   /** What the rows come from: a WITH inside a subquery has others in each run. */
   readonly source: unknown
+  readonly settings: unknown
   scans: number
   rows?: Map<string, Row[]>
 }
@@ -78,9 +79,10 @@ export function hashedWith(filter: Plan, scan: Operator, env: CompileEnv): Opera
 
   return {
     *run(x) {
-      const source = x.kept.get(sought.slot)
+      const [source, settings] = [x.kept.get(sought.slot), sought.settings(x)]
       let state = x.kept.get(sought) as State | undefined
-      if (state === undefined || state.source !== source) x.kept.set(sought, (state = { source, scans: 0 }))
+      if (state === undefined || state.source !== source || state.settings !== settings)
+        x.kept.set(sought, (state = { source, settings, scans: 0 }))
       const rows = yield* proposed(x, state)
       if (rows === undefined) {
         yield* scan.run(x)

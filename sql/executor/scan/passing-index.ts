@@ -89,6 +89,7 @@ class Entries {
 interface State {
   readonly snapshot: Timestamp
   readonly writes: number
+  readonly settings: unknown
   stage: 'building' | 'ready' | 'given-up'
   scans: number
   scannedRows: number
@@ -211,12 +212,14 @@ export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): Passin
 
   function stateOf(x: Execution): State {
     const [known, { snapshot }, writes] = [x.kept.get(body) as State | undefined, x.txn, writesSeen(x.txn)]
-    if (known?.snapshot === snapshot && known.writes === writes) return known
+    const settings = sought.settings(x)
+    if (known?.snapshot === snapshot && known.writes === writes && known.settings === settings) return known
     if (known !== undefined) giveUp(x, known)
     const counts = { scans: 0, scannedRows: 0, indexedRows: 0 }
     const state: State = {
       snapshot,
       writes,
+      settings,
       stage: 'building',
       ...counts,
       from: rows.from,

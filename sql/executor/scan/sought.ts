@@ -14,6 +14,7 @@ import { isVolatileExpression } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileRow } from '../expression/compile.ts'
 import { domainRules } from '../expression/domain.ts'
+import { isImmutableByText } from '../expression/evaluate.ts'
 import { type HashKey, isIdentical, sameHash } from '../hashing.ts'
 import type { Execution } from '../operator.ts'
 
@@ -24,7 +25,11 @@ export interface Sought {
   readonly guards: readonly Expression[]
   /** No row counts whose keys are not among these. Undefined: any may. */
   values(x: Execution): readonly Row[] | undefined
+  /** Hashes hold while this stays the same: a time's day depends on the time zone. */
+  settings(x: Execution): unknown
 }
+
+type Terms = CompileEnv & { readonly mayReadSettings?: true }
 
 interface Equality {
   readonly key: Expression
@@ -54,7 +59,13 @@ const PURE_KINDS: ReadonlySet<Expression['kind']> = new Set([
 ])
 const EQUAL = 3
 
-export function soughtBy(scan: Plan, filter: Expression | undefined, env: CompileEnv): Sought | undefined {
+const TIMES: ReadonlySet<number> = new Set([OID.date, OID.timestamp, OID.timestamptz])
+const isPrinted = (type: Oid): boolean => TIMES.has(type) || type === OID.uuid || isImmutableByText(type, OID.text)
+
+export const soughtBy = (scan: Plan, filter: Expression | undefined, env: CompileEnv): Sought | undefined =>
+  soughtUnder(scan, filter, env) ?? soughtUnder(scan, filter, { ...env, mayReadSettings: true })
+
+function soughtUnder(scan: Plan, filter: Expression | undefined, env: Terms): Sought | undefined {
   // Its calls would be missed for the rows that are passed over.
   if (filter !== undefined && isVolatileExpression(filter, env.catalog)) return undefined
   const conditions = filter === undefined ? [] : conditionsOf(filter)
@@ -76,12 +87,17 @@ export function soughtBy(scan: Plan, filter: Expression | undefined, env: Compil
   )
   const rows = (x: Execution) =>
     join === undefined ? [[]] : (x.kept.get(join.innerKeys) as readonly Row[] | undefined)
-  return { keys, guards, values: (x) => rows(x)?.map(values.bind(x)) }
+  return {
+    keys,
+    guards,
+    values: (x) => rows(x)?.map(values.bind(x)),
+    settings: (x) => env.mayReadSettings && x.context.settingChanges,
+  }
 }
 
 const conditionsOf = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(conditionsOf) : [e])
 
-function equalitiesIn(e: Expression, env: CompileEnv): Equality[] {
+function equalitiesIn(e: Expression, env: Terms): Equality[] {
   if (e.kind !== 'call' || e.operator === undefined || !isPure(e, env)) return []
   const operator = env.catalog.operator(e.operator)
   if (operator?.name !== '=' || env.catalog.btreeStrategy(e.operator)?.strategy !== EQUAL) return []
@@ -97,13 +113,18 @@ function hashable(key: Expression, value: Expression, left: Oid, right: Oid, { c
   return hashKey === undefined ? [] : [{ key, value, hashKey }]
 }
 
-const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: CompileEnv): boolean =>
+const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: Terms): boolean =>
   some(whole, (e) => e.kind === kind) && !some(whole, (e) => e.kind !== kind && !isPure(e, env))
 
 /** Of this node alone: nobody can tell how often it is computed. */
-function isPure(e: Expression, { catalog }: CompileEnv): boolean {
+function isPure(e: Expression, { catalog, mayReadSettings }: Terms): boolean {
+  if (e.kind === 'coerce-io') return mayReadSettings === true && isPrinted(e.arg.type) && isPrinted(e.type)
   if (e.kind === 'relabel') return domainRules(catalog, e.type) === undefined
   if (e.kind !== 'call' && e.kind !== 'any-array') return PURE_KINDS.has(e.kind)
   const row = catalog.function(e.function)
-  return row?.volatility === 'i' && row.body === undefined
+  if (row === undefined || row.body !== undefined) return false
+  return (
+    row.volatility === 'i' ||
+    (mayReadSettings === true && row.volatility === 's' && row.argTypes.some((type) => TIMES.has(type)))
+  )
 }
