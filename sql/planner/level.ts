@@ -113,6 +113,8 @@ export class Level {
   rankBound: { readonly column: number; readonly count: number } | undefined
   /** From the enclosing level: it will read about so many rows only. */
   rowsWanted: number | undefined
+  /** For the enclosing level: how many rows are within `rankBound`, about. */
+  rankedRows: number | undefined
   /** For the enclosing level: the order in which the plan gives its rows. */
   outputOrder: readonly OutputKey[] = []
   readonly #planSubquery: (level: Level, query: Query) => Plan

@@ -361,7 +361,7 @@ class Builder {
     ) {
       const none = newNode(plan.outer, 'Result')
       const print = this.#printing([], slots, none, level)
-      return this.#build(
+      const built = this.#build(
         plan.inner,
         new Map([
           ...slots,
@@ -369,6 +369,8 @@ class Builder {
         ]),
         level,
       )
+      built.node.children.push(...none.children)
+      return built
     }
     const node = newNode(plan, title, [['Node Type', type]])
     node.target.push(['Join Type', words.trim() || 'Inner'])

@@ -8,7 +8,7 @@ import { collationOf, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { IndexBounds, Plan, PlanJoin } from '../../plan/plan.ts'
-import type { Relation } from '../../plan/query.ts'
+import type { FromItem, Relation } from '../../plan/query.ts'
 import { boundsIn, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { conjunction, isByValue, relationsIn } from '../conditions.ts'
@@ -53,6 +53,10 @@ export interface JoinContext {
   ): Path[]
   /** Whether rows that come in this order may spare most of them: LIMIT takes the first, or the groups of the first. */
   prefers?(order: readonly Order[]): boolean
+  /** How many rows LIMIT takes then, about. */
+  readonly firstRows?: number | undefined
+  /** An item that has semijoins in its place, together with them. */
+  placed?(item: FromItem & { kind: 'join' }): Member
   /** FROM planned anew, for the first row in an order that meets a condition: where its tables give an order only when asked. */
   firstBy?(order: Order, condition: Expression): Path[]
 }
@@ -163,6 +167,8 @@ export function hashKeys(
 /** A way to join, its plan not yet made. */
 export interface JoinOption {
   readonly cost: number
+  /** Of this, what a loop spends on its inner side before the first row. */
+  readonly startup?: number
   build(): Path
 }
 
@@ -269,7 +275,10 @@ export function joinOption(
     if (inner !== undefined) options.push(slotOption(c, outer, member, inner, join, slotOf, lateral, ordered))
   }
   invariant(options.length > 0, 'no way to join')
-  return options.reduce((best, option) => (option.cost < best.cost ? option : best))
+  // Of rows in order only the first are read: more than LIMIT says, as later joins may leave some out.
+  const share = ordered ? Math.min(1, ((c.firstRows ?? Infinity) * FEW_ROWS) / rowsOf(outer)) : 1
+  const weightOf = ({ cost, startup = 0 }: JoinOption): number => cost * share + startup * (1 - share)
+  return options.reduce((best, option) => (weightOf(option) < weightOf(best) ? option : best))
 }
 
 /** The rows of a WITH entry are kept. */
@@ -464,7 +473,7 @@ function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
       join === 'full' || join === 'right' ? [] : outer.order,
     )
   }
-  return { cost, build }
+  return { cost, startup: costOf(inner), build }
 }
 
 /** Its count of rows comes from conditions on a CTE or subquery, which has no statistics, or from several that may go together. */

@@ -42,15 +42,31 @@ import { onlyRelation } from './unused-joins.ts'
 
 /** Plans FROM with the conditions of WHERE; returns paths of which the caller may prefer one for its order. */
 export function planFrom(
-  c: JoinContext,
+  given: JoinContext,
   items: readonly FromItem[],
   conditions: readonly Expression[],
   semis: readonly SemiJoin[],
 ): Path[] {
+  const last = semis.filter(({ place }) => place === undefined)
+  const c: JoinContext = last.length === semis.length ? given : { ...given, placed: (item) => inPlace(c, item, semis) }
   const members: Member[] = []
   const pooled = flattenAll(c, items, members, conditions)
-  const inners = semis.map((semi) => semiInner(c, semi, pooled))
+  const inners = last.map((semi) => semiInner(c, semi, pooled))
   return joinWithSemis(c, members, pooled, inners)
+}
+
+function inPlace(c: JoinContext, { place, ...item }: FromItem & { kind: 'join' }, semis: readonly SemiJoin[]): Member {
+  const relations = relationsOf(item)
+  const paths: Member['paths'] = (conditions, available, slotOf) => {
+    const members: Member[] = []
+    const pooled = flattenAll(c, [item], members, conditions)
+    const own = pooled.filter((e) => within(e, relations))
+    const inners = semis.filter((semi) => semi.place === place).map((semi) => semiInner(c, semi, own))
+    return own.length === pooled.length
+      ? joinWithSemis(c, members, pooled, inners)
+      : joinPool(c, members, pooled, inners, available, slotOf)
+  }
+  return { relations, needs: NONE, lookups: 'costly', paths: remembering(paths) }
 }
 
 function joinWithSemis(
@@ -86,6 +102,10 @@ function flatten(
 ): void {
   if (item.kind === 'relation') {
     if (item.relation >= 0) members.push(baseMember(c, item.relation))
+    return
+  }
+  if (item.place !== undefined) {
+    members.push(c.placed!(item))
     return
   }
   if (item.type === 'inner' && item.security === true) {

@@ -40,6 +40,8 @@ export interface SemiJoin {
   /** `on` once more, with those of its EXISTS and IN as joins that ask about its own rows alone. */
   readonly nested?: { readonly semis: readonly SemiJoin[]; readonly on: readonly Expression[] }
   readonly nullAware: boolean
+  /** It is joined not after all of FROM, but to the item with this number. */
+  readonly place?: number
 }
 
 /** All of them that may read columns, `without` the conditions that an index has answered. */
@@ -106,8 +108,12 @@ function withSemis(c: JoinContext, member: Member, semis: readonly SemiInner[]):
   return {
     relations: member.relations,
     needs: NONE,
-    lookups: 'none',
-    paths(conditions) {
+    lookups: 'costly',
+    paths(conditions, available, slotOf) {
+      if (!conditions.every((e) => within(e, member.relations))) {
+        const found = cheapest(member.paths(conditions, available, slotOf))
+        return [semis.reduce((path, semi) => semiJoin(c, path, semi, NONE, noSlots), found)]
+      }
       if (known?.conditions !== conditions) known = { conditions, paths: pathsFor(conditions) }
       return known.paths
     },

@@ -17,6 +17,7 @@ import { OID } from '../../types/oids.ts'
 import { conjunction, conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
 import { elementsIn, INTEGERS, TIMES } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
+import { isAnswerForRow } from '../subqueries/answers.ts'
 import { impliedBounds } from './implied-bounds.ts'
 import type { ScanRequest } from './scan.ts'
 
@@ -82,7 +83,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     const implied = impliedBounds(catalog, e)
     if (implied.length > 0 && !isVolatile(r.level, e)) for (const each of implied) origins.set(each, e)
   }
-  const matchesOf = (key?: IndexKey) => [...origins.keys()].flatMap((e) => columnCondition(r, e, key) ?? [])
+  const matchesOf = (key?: IndexKey) => [...origins.keys()].flatMap((e) => columnCondition(r, e, key, true) ?? [])
   const byBytes = matchesOf()
   const used = new Map<Expression, Expression>()
   const settled = new Set<Expression>()
@@ -130,9 +131,11 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       use(equality.source)
       continue
     }
-    const isNull = conditions.find(
-      (e) => !isHash && e.kind === 'is-null' && !e.negated && !e.argIsRow && isKey(stripRelabel(e.arg)),
-    )
+    const isNull = conditions.find((e) => {
+      // IS NOT DISTINCT FROM NULL is bound as NOT (… IS NOT NULL).
+      const test = e.kind === 'not' ? e.arg : e
+      return !isHash && test.kind === 'is-null' && test.negated === (test !== e) && !test.argIsRow && isKey(test.arg)
+    })
     if (isNull !== undefined) {
       equal.push({ kind: 'null' })
       use(isNull)
@@ -161,7 +164,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       continue
     }
     if (isHash) return undefined
-    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type))
+    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type) && !isVolatile(r.level, value))
     // What follows from a bound is no rival of it.
     const isEcho = ({ source }: ColumnCondition) =>
       exact.some((other) => other.source !== source && other.source === origins.get(source))
@@ -291,13 +294,20 @@ export interface ColumnCondition {
   readonly source: Expression
 }
 
-/** `column op value` (either way round) where value does not read this relation. */
-export function columnCondition(r: ScanRequest, e: Expression, key?: IndexKey): ColumnCondition | undefined {
+/** `column op value` (either way round) where value does not read this relation. `mayAsk`: or `column = (SELECT …)` of an outer row. */
+export function columnCondition(
+  r: ScanRequest,
+  e: Expression,
+  key?: IndexKey,
+  mayAsk = false,
+): ColumnCondition | undefined {
   if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
   const catalog = r.level.shared.catalog
-  if (!followsEntries(catalog, e, catalog.btreeStrategy(e.operator)?.strategy === 3, key)) return undefined
+  const isEquality = catalog.btreeStrategy(e.operator)?.strategy === 3
+  if (!followsEntries(catalog, e, isEquality, key)) return undefined
   const usable = (value: Expression): boolean =>
-    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) && !isVolatile(r.level, value)
+    [...relationsIn(value)].every((each) => each !== r.relation && r.available.has(each)) &&
+    (!isVolatile(r.level, value) || (mayAsk && isEquality && isAnswerForRow(r.level, value)))
   const [left, right] = [e.args[0]!, e.args[1]!]
   if (relationsIn(left).has(r.relation) && usable(right)) {
     const strategy = catalog.btreeStrategy(e.operator)

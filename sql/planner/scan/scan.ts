@@ -10,8 +10,9 @@ import { hasKeyOrder } from '../../catalog/types/collations.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Relation } from '../../plan/query.ts'
+import { forEachChild } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { filterOf, rebase, relationsIn } from '../conditions.ts'
+import { filterOf, rebase, relationsIn, runsForEachRow } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level } from '../level.ts'
@@ -112,7 +113,31 @@ export function tablePaths(r: ScanRequest): Path[] {
   paths.push(pathOf(node, entries, matching, disabled, cost, inside, counted))
   for (const index of indexesByKey(catalog, row)) paths.push(...indexPaths(r, relation, index, entries, lower, total))
   paths.push(...bitmapPaths(r, relation, row, entries, lower, total))
-  return paths
+  const asking = local.filter(runsForEachRow)
+  if (asking.length === 0) return paths
+  // They come last, so each way asks them of the same rows.
+  const asked =
+    total *
+    r.estimator.share(
+      r.conditions.filter((e) => !asking.includes(e)),
+      r.relations,
+    )
+  const more = asked * asking.reduce((sum, e) => sum + costOfSubplans(lower(e)), 0)
+  return paths.map((path) => {
+    const { estimate } = path.plan
+    return { ...path, plan: { ...path.plan, estimate: { ...estimate, totalCost: estimate.totalCost + more } } }
+  })
+}
+
+/** A dearer one usually stops early, is remembered, or has its table hashed after some runs. */
+const SUBPLAN_COST_MAX = 2
+
+function costOfSubplans(e: Expression): number {
+  let cost = e.kind === 'subplan' && e.params.length > 0 ? Math.min(e.plan.estimate.totalCost, SUBPLAN_COST_MAX) : 0
+  forEachChild(e, (child) => {
+    cost += costOfSubplans(child)
+  })
+  return cost
 }
 
 /** What it costs to ask a foreign server. */

@@ -99,7 +99,7 @@ export function scanPaths(
       const family = familyPaths(request)
       const plain = family ?? tablePaths(request)
       const paths = (family ?? [...plain, ...vectorPaths(request, plain.slice(1))]).map((path) =>
-        answeredFirst(level, path),
+        answeredFirst(level, path, conditions),
       )
       return wholeRow ? paths.map((path) => addWholeRow(level, path, relation, at, live)) : paths
     }

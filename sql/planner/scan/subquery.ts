@@ -158,5 +158,9 @@ function pathOf(r: ScanRequest, { asked, child, plan, rest }: Derived): Path {
     relations: new Set([r.relation]),
   }
   const above = r.conditions.filter((e) => !asked.includes(e) || rest.includes(e))
-  return filtered({ level, estimator, relations, scan: () => [] }, path, above, slotOf)
+  const result = filtered({ level, estimator, relations, scan: () => [] }, path, above, slotOf)
+  if (child.rankedRows === undefined) return result
+  const others = above.filter((e) => !readsOnly(e, r.relation) || rankBoundOf(level, relation.query, [e]) === undefined)
+  const rows = Math.ceil(Math.min(child.rankedRows, plan.estimate.rows) * estimator.share(others, relations)) || 1
+  return { ...result, plan: { ...result.plan, estimate: { ...result.plan.estimate, rows } } }
 }

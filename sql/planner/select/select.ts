@@ -114,7 +114,7 @@ export function planRows(
     level,
     estimator,
     relations: query.relations,
-    ...(prefers === undefined ? {} : { prefers }),
+    ...(prefers === undefined ? {} : { prefers, firstRows: limitOf(level, query) }),
     scan: (relation, written, available, slotOf, guards) => {
       const ahead = aheadOfGuards(level.shared.catalog, written, guards)
       const own = guardsFirst(

@@ -11,6 +11,7 @@ import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { ComputedBelow } from './computed-below.ts'
 import { groupTop } from './group-top.ts'
+import { groupCount } from './grouping.ts'
 import { sortPath } from './order.ts'
 
 export type WindowExpression = Expression & { kind: 'window' }
@@ -48,9 +49,10 @@ function firstRanks(c: JoinContext, path: Path, query: Query, calls: readonly Wi
   if (rankBound === undefined || bounded?.kind !== 'window') return path
   if (query.distinct.kind !== 'none' || query.limit !== undefined || query.offset !== undefined) return path
   const sourceOf = (call: WindowExpression): string => shared.catalog.function(call.function)?.source ?? ''
+  const { partitionBy, orderBy } = query.windows[bounded.window]!
+  if (RANKS.has(sourceOf(bounded))) c.level.rankedRows = groupCount(c, partitionBy, rowsOf(path)) * rankBound.count
   if (!calls.every((call) => call.window === bounded.window && RANKS.has(sourceOf(call)))) return path
   if (sourceOf(bounded) === 'window_dense_rank' || !isRepeatable(shared.catalog, query.targets)) return path
-  const { partitionBy, orderBy } = query.windows[bounded.window]!
   return groupTop(c, path, partitionBy, orderBy, rankBound.count, sourceOf(bounded) === 'window_rank')
 }
 

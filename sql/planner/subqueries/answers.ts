@@ -12,7 +12,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { FromItem, Query } from '../../plan/query.ts'
 import { mapChildren, some } from '../../plan/walk.ts'
-import { relationsIn } from '../conditions.ts'
+import { relationsIn, runsForEachRow } from '../conditions.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level, OuterParam } from '../level.ts'
 import { passSlots } from '../outer.ts'
@@ -56,6 +56,10 @@ const hasOneAnswer = (level: Level, e: Expression & { kind: 'subquery' }): boole
   relationsIn(e).size === 0 &&
   (!readsOutside(e.query, -1) || isRepeatable(level.shared.catalog, e))
 
+/** Of `JOIN b ON b.id = (SELECT … a.id …)`: it is answered for each row of a, and then looked up like a column of it. */
+export const isAnswerForRow = ({ shared }: Level, e: Expression): boolean =>
+  runsForEachRow(e) && isRepeatable(shared.catalog, e, true) && shared.applies('subquery-as-key')
+
 /** The fields of a table's plan that lead to what it has to know before it reads a row. */
 const KNOWN_FIRST = new Set([
   'input',
@@ -70,8 +74,8 @@ const KNOWN_FIRST = new Set([
 ])
 
 /** A way to read a table, with the subqueries of its bounds run before it: there they can wait for a lock, or give way to others. */
-export function answeredFirst(level: Level, path: Path): Path {
-  if (level.shared.answers.size === 0) return path
+export function answeredFirst(level: Level, path: Path, conditions: readonly Expression[]): Path {
+  if (level.shared.answers.size === 0 && !conditions.some(runsForEachRow)) return path
   const answers: OuterParam[] = []
   const bySlot = (e: Expression): Expression => {
     if (!some(e, ({ kind }) => kind === 'subplan') || some(e, ({ kind }) => kind === 'column')) return e

@@ -33,10 +33,12 @@ import {
   isVolatile,
   relationsIn,
   runsForEachRow,
+  workOf,
 } from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
+import { relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { hasIndexOn, type Pays } from './hash-or-probe.ts'
 import { withCtesInlined } from './inline-ctes.ts'
@@ -119,9 +121,13 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
     if (whole.has(at) || (nullable.has(at) && relation.lateral)) continue
     const inner = pullUpSubqueries(level, own, locks)
     if (!inner.targets.every((target, i) => mayMove(level, target, () => usesOf(query, at, i + 1)))) continue
-    // On the nullable side of an outer join a computed column would not become NULL.
     const plain = ({ expression }: Target): boolean => expression.kind === 'var' && expression.level === 0
-    if (nullable.has(at) && !inner.targets.every(plain)) continue
+    const mayBePadded = (target: Target, i: number): boolean =>
+      plain(target) ||
+      (!locks &&
+        level.shared.applies('compute-after-padding') &&
+        (mayComputeLate(level, inner, target.expression) || usesOf(query, at, i + 1).all === 0))
+    if (nullable.has(at) && !inner.targets.every(mayBePadded)) continue
     // Under grouping sets, what became equal to a key would be NULL with it.
     const isOnce = ({ expression }: Target, i: number): boolean =>
       inner.targets.findIndex((other) => sameExpression(other.expression, expression)) === i
@@ -129,6 +135,21 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
     pulled.set(at, inner)
   }
   return pulled.size === 0 ? query : pullUp(query, pulled)
+}
+
+/** Above an outer join: it is NULL for a padded row, and a condition on it still comes after the subquery's own (`inOrderOfWork`). */
+function mayComputeLate({ shared: { catalog } }: Level, { where }: Query, e: Expression): boolean {
+  const keepsNull = (node: Expression): boolean => {
+    if (node.kind === 'call') return catalog.function(node.function)?.strict === true
+    if (node.kind === 'relabel' || node.kind === 'coerce-io') return catalog.baseType(node.type) === node.type
+    return node.kind === 'var' || node.kind === 'const' || node.kind === 'param'
+  }
+  const work = workOf(e)
+  return (
+    relationsIn(e).size > 0 &&
+    !some(e, (node) => !keepsNull(node)) &&
+    conjuncts(where).every((guard) => work > 1 && workOf(guard) <= work)
+  )
 }
 
 interface Uses {
@@ -446,12 +467,15 @@ export function pullUpSublinks(
     return conditions
   }
   const semis: SemiJoin[] = []
-  const fromJoins = (item: FromItem): FromItem => {
-    if (item.kind === 'relation' || item.type !== 'inner' || item.security === true) return item
-    const joined = { ...item, left: fromJoins(item.left), right: fromJoins(item.right) }
+  /** On the kept side of a left join they are joined in their place: above it, it would be made for the rows that they leave out. */
+  const fromJoins = (item: FromItem, isInPlace = false): FromItem => {
+    if (item.kind === 'relation' || item.security === true) return item
+    if (item.type === 'left') return { ...item, left: fromJoins(item.left, true) }
+    if (item.type !== 'inner') return item
+    const joined = { ...item, left: fromJoins(item.left, isInPlace), right: fromJoins(item.right, isInPlace) }
     if (item.on === undefined || !some(item.on, (node) => node.kind === 'subquery')) return joined
     const given = conjuncts(level.shared.fold(item.on))
-    if (callsVolatile(level, given)) return joined
+    if (callsVolatile(level, given) || (isInPlace && !standsAlone(item))) return joined
     const [before, found] = [current, [] as SemiJoin[]]
     const on = sort(given, found)
     // A subquery that stays would run for the rows that these have left out so far.
@@ -459,12 +483,22 @@ export function pullUpSublinks(
       current = before
       return joined
     }
-    semis.push(...found)
-    return { ...joined, on: conjunction(on) }
+    const place = isInPlace && { place: semis.length }
+    semis.push(...found.map((semi) => ({ ...semi, ...place })))
+    return { ...joined, on: conjunction(on), ...place }
   }
-  const from = mayFilterLater(level, query) && applies('sublinks-in-joins') ? query.from.map(fromJoins) : query.from
+  const from =
+    mayFilterLater(level, query) && applies('sublinks-in-joins')
+      ? query.from.map((item) => fromJoins(item))
+      : query.from
   const conditions = sort(conjuncts(query.where), semis)
   return { query: { ...current, from }, conditions, semis }
+}
+
+/** Its conditions read no relation beside it. */
+function standsAlone(item: FromItem): boolean {
+  const inside = relationsUnder(item)
+  return conditionsIn(item).every((e) => [...relationsIn(e)].every((relation) => inside.includes(relation)))
 }
 
 /** A nested one is planned twice, as a join and as a condition, and so is all inside it. */

@@ -125,3 +125,33 @@ test('an EXISTS that an index answers casts nothing of outer rows without a part
   const inner = "SELECT FROM line l WHERE l.orders = o.id AND l.number = 7 AND l.price = ('x' || o.day)::int"
   expect((await without('', `SELECT count(*) FROM orders o WHERE id = 1 OR EXISTS (${inner})`)).rows).toContain('1')
 })
+
+test.each([
+  '(SELECT *, row_number() OVER (PARTITION BY customer ORDER BY day) AS n FROM orders) x ON x.customer = c.id AND n = 1',
+  '(SELECT customer, count(*) AS n FROM orders GROUP BY 1) x ON x.customer = c.id AND n = 13',
+])('a first page looks up its rows of %s', async (view) => {
+  const { plan } = await without('', `SELECT n FROM orders c LEFT JOIN ${view} ORDER BY c.id LIMIT 2`)
+  expect(plan).toContain('Index Cond: (customer = c.id)')
+})
+
+test('a left-joined subquery casts neither rows without a partner nor those that it leaves out', async () => {
+  await database.ask(`CREATE TABLE fact AS SELECT * FROM (VALUES (1, '7'), (0, 'x')) v (id, value);
+    CREATE FUNCTION is_number(t text) RETURNS bool LANGUAGE plpgsql IMMUTABLE AS $$BEGIN RETURN t <> 'x'; END$$`)
+  const sum = (inside: string, on: string) =>
+    without('', `SELECT sum(n) FROM customer c LEFT JOIN (SELECT id, value::int n FROM fact ${inside}) f ON ${on}`)
+  expect((await sum('', 'f.id = c.id')).rows).toContain('7')
+  for (const guard of ["value ~ '[0-9]'", 'is_number(value)'])
+    expect((await sum(`WHERE ${guard}`, 'f.id = c.id AND n > 0')).rows).toContain('7')
+})
+
+test('IS NOT DISTINCT FROM NULL is looked up', async () => {
+  const { plan, rows } = await without('', 'SELECT count(*) FROM orders WHERE day IS NOT DISTINCT FROM NULL')
+  expect(plan).toContain('Index Cond: (day IS NULL)')
+  expect(rows).toContain('0')
+})
+
+test('a subquery for each row counts: a first page asks it of few', async () => {
+  const join = 'orders x ON x.customer = c.id AND x.day = (SELECT max(day) FROM orders WHERE customer = x.customer)'
+  const { plan } = await without('', `SELECT total FROM customer c JOIN ${join} ORDER BY c.id LIMIT 5`)
+  expect(plan).toContain('Index Cond: (customer = c.id)')
+})
