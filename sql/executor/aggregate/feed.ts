@@ -45,7 +45,9 @@ export function compileFeeder(
     strategy !== 'sorted' &&
     !expressionsOf(plan).some((e) => goesRowByRow(e, { ...env, isDrained: false }))
   const projected = plan.input.kind === 'hash-join' ? { projected: { plan: plan.input, by: expressionsOf(plan) } } : {}
-  const below = { ...env, isDrained: true, ...projected, ...(isQuiet ? { gathered: plan.input } : {}) }
+  // Groups in order are handed on as they end, and a LIMIT may want few of them.
+  const isDrained = strategy !== 'sorted' || env.isDrained !== false
+  const below = { ...env, isDrained, ...projected, ...(isQuiet ? { gathered: plan.input } : {}) }
   const sets = (plan.sets ?? [undefined]).map((_, set) => set)
   const bodyFor =
     (wanted: readonly number[]): RowBody =>

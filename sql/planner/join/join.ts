@@ -6,7 +6,7 @@
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem, Relation } from '../../plan/query.ts'
-import { some } from '../../plan/walk.ts'
+import { some, withoutTextLabel } from '../../plan/walk.ts'
 import {
   collectRelations,
   conjunction,
@@ -22,6 +22,7 @@ import { COST } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { type Path, pathOf, projected, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
+import { isAnswerForRow } from '../subqueries/answers.ts'
 import { withDerived } from './derived.ts'
 import { acrossEqualities, ofMergedColumns } from './equalities.ts'
 import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
@@ -50,7 +51,8 @@ export function planFrom(
   const last = semis.filter(({ place }) => place === undefined)
   const c: JoinContext = last.length === semis.length ? given : { ...given, placed: (item) => inPlace(c, item, semis) }
   const members: Member[] = []
-  const pooled = flattenAll(c, items, members, conditions)
+  const partnered = last.flatMap(({ join, on }) => (join === 'semi' ? on : []))
+  const pooled = flattenAll(c, items, members, conditions, partnered)
   const inners = last.map((semi) => semiInner(c, semi, pooled))
   return joinWithSemis(c, members, pooled, inners)
 }
@@ -83,10 +85,16 @@ function joinWithSemis(
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
 }
 
-/** The conditions of the items' joins, together with those from above. */
-function flattenAll(c: JoinContext, items: readonly FromItem[], members: Member[], above: readonly Expression[]) {
+/** The conditions of the items' joins, together with those from above. `later`: a row counts only if it meets these in a later join. */
+function flattenAll(
+  c: JoinContext,
+  items: readonly FromItem[],
+  members: Member[],
+  above: readonly Expression[],
+  later: readonly Expression[] = [],
+) {
   const inside: Expression[] = []
-  for (const item of items) flatten(c, item, members, inside, [...above, ...inside])
+  for (const item of items) flatten(c, item, members, inside, [...above, ...later, ...inside])
   return inOrderOfWork(above, inside)
 }
 
@@ -268,7 +276,9 @@ function outerJoin(
   }
   const outerReach = union(outerSet, available)
   const innerReach = union(innerSet, available)
-  const down = type === 'left' ? above.filter((e) => within(e, outerReach) && !isVolatile(c.level, e)) : []
+  const goesDown = (e: Expression): boolean =>
+    within(e, outerReach) && (!isVolatile(c.level, e) || isKeyByAnswer(c, e, available))
+  const down = type === 'left' ? above.filter(goesDown) : []
   const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
   const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
   const isOfInner = (e: Expression): boolean =>
@@ -281,7 +291,13 @@ function outerJoin(
       ? acrossEqualities(c, [...down, ...on, ...holdingIn(outerItem)], (e) => within(e, innerSet))
       : ofMergedColumns(c, above, on.filter(isBetween))
   const outers = planSide(c, outerItem, [...down, ...implied.filter((e) => within(e, outerSet))], available, slotOf)
-  const inner = sideMember(c, innerItem, innerSet, [...innerDown, ...implied.filter((e) => within(e, innerSet))])
+  const inner = sideMember(
+    c,
+    innerItem,
+    innerSet,
+    [...innerDown, ...implied.filter((e) => within(e, innerSet))],
+    type === 'left' ? match : [],
+  )
   const join = type === 'full' ? 'full' : unmatched === undefined ? 'left' : 'anti'
   const joined = (outer: Path, ordered: boolean): Path => {
     const path = joinPair(c, outer, inner, match, join, available, slotOf, false, ordered)
@@ -293,6 +309,16 @@ function outerJoin(
   return join === 'full'
     ? [plain]
     : [plain, ...outers.filter((outer) => isKept(c, outer)).map((outer) => joined(outer, true))]
+}
+
+/** `b.id = (SELECT … a.id …)`, where the row of a is at hand. */
+function isKeyByAnswer(c: JoinContext, e: Expression, available: ReadonlySet<number>): boolean {
+  const sides = e.kind === 'any-array' ? [e.left, e.right] : e.kind === 'call' && e.operator !== undefined ? e.args : []
+  return (
+    sides.some((side) => withoutTextLabel(side).kind === 'var') &&
+    sides.some((side) => within(side, available) && isAnswerForRow(c.level, side)) &&
+    !isVolatileCall(c, e)
+  )
 }
 
 /** The conditions of an item's inner joins that all of its rows meet. */
@@ -329,20 +355,27 @@ function planSide(
   conditions: readonly Expression[],
   available: ReadonlySet<number>,
   slotOf: (e: Expression) => Expression,
+  later?: readonly Expression[],
 ): Path[] {
   const members: Member[] = []
-  const pooled = flattenAll(c, [item], members, conditions)
+  const pooled = flattenAll(c, [item], members, conditions, later)
   return joinPool(c, members, pooled, [], available, slotOf)
 }
 
 /** The nullable side of an outer join (or the inner of a semijoin) as one member. */
-function sideMember(c: JoinContext, item: FromItem, set: ReadonlySet<number>, own: readonly Expression[]): Member {
+function sideMember(
+  c: JoinContext,
+  item: FromItem,
+  set: ReadonlySet<number>,
+  own: readonly Expression[],
+  later: readonly Expression[],
+): Member {
   return {
     relations: set,
     needs: needsOf(c, item, set),
     lookups: onlyRelation(item) === undefined ? 'costly' : 'cheap',
     paths: remembering((conditions, available, slotOf) =>
-      planSide(c, item, [...own, ...conditions], available, slotOf),
+      planSide(c, item, [...own, ...conditions], available, slotOf, later),
     ),
   }
 }

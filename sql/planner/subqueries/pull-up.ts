@@ -467,15 +467,15 @@ export function pullUpSublinks(
     return conditions
   }
   const semis: SemiJoin[] = []
-  /** On the kept side of a left join they are joined in their place: above it, it would be made for the rows that they leave out. */
-  const fromJoins = (item: FromItem, isInPlace = false): FromItem => {
+  /** `isInPlace`: they are joined to their item alone, before an outer join or the table that is changed meets its rows. */
+  const fromJoins = (item: FromItem, isInPlace: boolean): FromItem => {
     if (item.kind === 'relation' || item.security === true) return item
-    if (item.type === 'left') return { ...item, left: fromJoins(item.left, true) }
+    if (item.type === 'left' || item.type === 'right') return { ...item, [item.type]: fromJoins(item[item.type], true) }
     if (item.type !== 'inner') return item
     const joined = { ...item, left: fromJoins(item.left, isInPlace), right: fromJoins(item.right, isInPlace) }
     if (item.on === undefined || !some(item.on, (node) => node.kind === 'subquery')) return joined
     const given = conjuncts(level.shared.fold(item.on))
-    if (callsVolatile(level, given) || (isInPlace && !standsAlone(item))) return joined
+    if (callsVolatile(level, given) || (isInPlace && !standsAlone(query, item))) return joined
     const [before, found] = [current, [] as SemiJoin[]]
     const on = sort(given, found)
     // A subquery that stays would run for the rows that these have left out so far.
@@ -489,15 +489,16 @@ export function pullUpSublinks(
   }
   const from =
     mayFilterLater(level, query) && applies('sublinks-in-joins')
-      ? query.from.map((item) => fromJoins(item))
+      ? query.from.map((item) => fromJoins(item, query.command !== 'select'))
       : query.from
   const conditions = sort(conjuncts(query.where), semis)
   return { query: { ...current, from }, conditions, semis }
 }
 
-/** Its conditions read no relation beside it. */
-function standsAlone(item: FromItem): boolean {
+/** Its conditions read no relation beside it, and need not be asked again of a row that has changed (recheck.ts). */
+function standsAlone({ modify }: Query, item: FromItem): boolean {
   const inside = relationsUnder(item)
+  if (modify !== undefined && inside.includes(modify.relation)) return false
   return conditionsIn(item).every((e) => [...relationsIn(e)].every((relation) => inside.includes(relation)))
 }
 
@@ -521,7 +522,6 @@ function mayFilterLater(level: Level, query: Query): boolean {
       hasSublink(item.right))
   return (
     query.from.some(hasSublink) &&
-    query.command === 'select' &&
     query.rowLocks.length === 0 &&
     !lateralInside(query.relations, query.relations.length) &&
     !callsVolatile(level, query.where)
@@ -552,7 +552,11 @@ function toJoin(
   const moved = lowerOuter(shape, base)
   const on = conjuncts(moved.where && level.shared.fold(moved.where))
   const isAcross = (each: Expression): boolean => [...relationsIn(each)].some((relation) => relation < base)
-  const from = moved.from.map((item) => withoutConditions(item, isAcross, on))
+  // The one subquery of a view inside may become a join in its turn. Several keep their order.
+  const [only, more] = [...on, ...moved.from.flatMap(conditionsIn)].filter((each) => isVolatile(level, each))
+  const isTaken = (each: Expression): boolean =>
+    isAcross(each) || (each === only && each.kind === 'subquery' && more === undefined)
+  const from = moved.from.map((item) => withoutConditions(item, isTaken, on))
   // The inside is planned by itself.
   if (from.some((item) => conditionsIn(item).some(isAcross))) return undefined
   // Only what really depends on the outer row is worth a join.

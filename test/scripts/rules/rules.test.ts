@@ -155,3 +155,18 @@ test('a subquery for each row counts: a first page asks it of few', async () => 
   const { plan } = await without('', `SELECT total FROM customer c JOIN ${join} ORDER BY c.id LIMIT 5`)
   expect(plan).toContain('Index Cond: (customer = c.id)')
 })
+
+const FEW = '(SELECT * FROM orders a WHERE id IN (SELECT customer FROM orders b WHERE day = 5)) s'
+
+test.each([
+  `UPDATE line SET price = total FROM ${FEW} WHERE orders = s.id`,
+  `MERGE INTO line USING ${FEW} ON orders = s.id WHEN NOT MATCHED THEN INSERT VALUES (s.id, 0)`,
+  `DELETE FROM line WHERE orders IN (SELECT total FROM ${FEW})`,
+  `SELECT price FROM customer c LEFT JOIN (orders o LEFT JOIN line ON orders = o.id)
+    ON o.id = (SELECT max(id) FROM orders WHERE customer = c.id) WHERE c.id = 5`,
+  `SELECT price FROM ${FEW} JOIN line l ON orders = s.id WHERE NOT EXISTS (SELECT FROM orders WHERE id = l.price)`,
+])('no table is read whole for %s', async (statement) => {
+  const plan = await database.ask(`EXPLAIN ${statement}`)
+  expect(plan).toContain('Index Scan')
+  expect(plan).not.toContain('Seq Scan')
+})
