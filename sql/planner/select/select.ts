@@ -382,7 +382,7 @@ function noteRowLock({ shared }: Level, { oid, only }: Relation & { kind: 'table
 
 /** Of more rows than are wanted. Where a lock or a volatile function could tell, they come as they would without a limit. */
 const isLongJoin = (level: Level, query: Query, path: Path, wanted: number): boolean =>
-  path.relations.size > 1 &&
+  (path.relations.size > 1 || path.plan.kind === 'hash-join') &&
   rowsOf(path) > wanted &&
   level.shared.applies('first-rows-of-joins') &&
   isRepeatable(level.shared.catalog, query) &&
