@@ -265,6 +265,7 @@ function printCommit(commit: readonly LostRow[]): string {
   const lines = [
     'BEGIN',
     'SET LOCAL session_replication_role = replica; SET LOCAL alopex.replica_replays = on; SET CONSTRAINTS ALL DEFERRED;',
+    'SET LOCAL plpgsql.check_asserts = on; SET LOCAL array_nulls = on; SET LOCAL xmloption = content;',
   ]
   for (const { node, committed_at: at, change, relation, row, sql } of commit) {
     // A name may hold line ends, which end a comment.

@@ -34,6 +34,11 @@ export function objectKey(database: Oid, object: number): Key {
   encoder.uint32(object)
   return encoder.finish() as Key
 }
+/** Whose key or page that is; undefined: it is a table's. */
+export function objectOf(database: Oid, key: Key): number | undefined {
+  if (!key.startsWith(objectsSpan(database).from)) return undefined
+  return Buffer.from(key, 'latin1').readUInt32BE(objectKey(database, 0).length - 4)
+}
 function pageKey(database: Oid, object: number, page: number): Key {
   encoder.start(indexPrefix(database, STORAGE, PAGES))
   encoder.column(false, false)

@@ -4,22 +4,26 @@
  *     /table/5/16384/pk/7 ← (7, 'new')     update  {"id":"7","note":"new"}     UPDATE public.t SET note = 'new' WHERE id = '7' AND note = 'old';
  *
  * A statement finds its row only if what it replaces is still there; without a primary key, one of those that hold the same.
- * Of what was created, altered, emptied or dropped only the name is told.
+ * Where nobody knows what it replaced, there is only a statement that fails. Of what was created, altered, emptied or dropped only the name is told.
  */
 import { type Key, type Oid, oid, type Timestamp } from '../../storage/keys/brand.ts'
 import { PRIMARY_INDEX, readVarint, SPACE } from '../../storage/keys/map.ts'
+import { printKey } from '../../storage/keys/print.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
-import { clusteredIndex } from '../access/keys.ts'
+import { clusteredIndex, keyReader, rowPrefix } from '../access/keys.ts'
+import { objectOf } from '../access/large-objects.ts'
 import { layoutOf, wholeRowReader } from '../access/row.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { KIND_OF } from '../catalog/classes.ts'
 import { formatType, quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { valueText } from '../catalog/print/deparse-expression.ts'
+import { decodeDescriptor } from '../catalog/store/codec.ts'
 import { openCatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
 import { hasByteEquality } from '../catalog/types/collations.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
+import type { Row } from '../types/value.ts'
 
 /** Of one commit; an empty value: the row was removed. */
 export interface RowWrite {
@@ -32,12 +36,12 @@ export interface ChangedRow {
   readonly database: string
   readonly relation: string
   readonly change: 'insert' | 'update' | 'delete' | 'definition'
-  /** By column, as text; undefined for definitions. */
+  /** By column, as text; undefined for definitions. Of a deleted row that is not known, its key at most. */
   readonly row: Readonly<Record<string, string | null>> | undefined
   readonly sql: string
 }
-/** A row as it was before that moment. */
-export type RowBefore = (key: Key, at: Timestamp) => Buffer | undefined
+/** A row as it was before that moment; undefined: there was none. */
+export type RowBefore = (key: Key, at: Timestamp) => Buffer | undefined | 'unknown'
 
 type Cells = readonly { readonly column: ColumnRow; readonly text: string | null }[]
 
@@ -62,16 +66,33 @@ export async function changedRowReader(
     const [database, afterDatabase] = readVarint(key, 1) ?? [0, 0]
     const [second, afterSecond] = readVarint(key, afterDatabase) ?? [0, 0]
     const [third] = readVarint(key, afterSecond) ?? [0]
-    if (space === SPACE.catalog) return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third))
-    if (space !== SPACE.table || third !== PRIMARY_INDEX) return undefined
-    return tableOf(database, second)?.change(at, value, before(key, at))
+    if (space === SPACE.catalog) {
+      const storage = KIND_OF.get(oid(second)) === 'relation' ? newStorage(value, before(key, at)) : undefined
+      if (storage !== undefined) tableOf(database, storage)?.noteRefilled(at)
+      return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third))
+    }
+    if (space !== SPACE.table) return undefined
+    const object = objectOf(oid(database), key)
+    if (object !== undefined) return onlyNamed(catalogs.catalog(oid(database)), at, `large object ${object}`)
+    return third === PRIMARY_INDEX ? tableOf(database, second)?.change({ key, at, value }, before(key, at)) : undefined
   }
+}
+
+/** Of a relation that was there before, and may have been emptied or written anew. */
+function newStorage(descriptor: Buffer, earlier: ReturnType<RowBefore>): number | undefined {
+  if (descriptor.length === 0 || earlier === undefined) return undefined
+  const storageOf = (bytes: Buffer): number => (decodeDescriptor(bytes) as RelationRow).storageId
+  const storage = storageOf(descriptor)
+  return earlier === 'unknown' || storageOf(earlier) !== storage ? storage : undefined
 }
 
 function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object: Oid): ChangedRow {
   const kind = KIND_OF.get(classOid) ?? 'object'
   const row = kind === 'relation' ? catalog.relation(object) : undefined
-  const relation = row === undefined ? `${kind} ${object}` : nameOf(catalog, row)
+  return onlyNamed(catalog, at, row === undefined ? `${kind} ${object}` : nameOf(catalog, row))
+}
+
+function onlyNamed(catalog: CatalogView, at: Timestamp, relation: string): ChangedRow {
   // A name may hold line ends, which end a comment.
   const sql = `-- ${relation.replace(/[\r\n]+/g, ' ')} was created, altered, emptied or dropped`
   // A role or a database lies in no database: the name is empty then.
@@ -87,6 +108,7 @@ class Table {
   readonly #name: string
   readonly #columns: readonly ColumnRow[]
   readonly #key: ReadonlySet<number>
+  #refilledAt: Timestamp | undefined
 
   constructor(catalog: CatalogView, table: RelationRow) {
     this.#catalog = catalog
@@ -96,13 +118,23 @@ class Table {
     this.#key = new Set(clusteredIndex(catalog, table)?.index?.keys.map(({ column }) => column))
   }
 
-  change(at: Timestamp, value: Buffer, earlier: Buffer | undefined): ChangedRow | undefined {
+  /** That commit's inserts are all its rows, also those that it had before. */
+  noteRefilled(at: Timestamp): void {
+    this.#refilledAt = at
+  }
+
+  change({ key, at, value }: RowWrite, earlier: ReturnType<RowBefore>): ChangedRow | undefined {
     const now = value.length === 0 ? undefined : this.#read(value)
+    const told = { at, database: this.#catalog.databaseName, relation: this.#name }
+    if (earlier === 'unknown') {
+      const known = now ?? this.#readKey(key)
+      const sql = `ASSERT false, ${quoteLiteral(`the row has changed since${known ? '' : `: ${printKey(key)}`}`)};`
+      return { ...told, change: now === undefined ? 'delete' : 'update', row: known && byName(known), sql }
+    }
     const old = earlier === undefined ? undefined : this.#read(earlier)
     const cells = now ?? old
     if (cells === undefined) return undefined
-    const told = { at, database: this.#catalog.databaseName, relation: this.#name }
-    const row = Object.fromEntries(cells.map(({ column, text }) => [column.name, text]))
+    const row = byName(cells)
     if (now === undefined)
       return {
         ...told,
@@ -110,7 +142,7 @@ class Table {
         row,
         sql: `DELETE FROM ONLY ${this.#name} WHERE ${this.#where(cells, cells)};`,
       }
-    if (old === undefined) return { ...told, change: 'insert', row, sql: this.#insert(now) }
+    if (old === undefined) return { ...told, change: 'insert', row, sql: this.#refuseDoubling(at) + this.#insert(now) }
     const changed = written(now).filter(({ column, text }) => text !== old.find((cell) => cell.column === column)?.text)
     // An update that changes nothing, or a lock.
     if (changed.length === 0) return undefined
@@ -124,12 +156,33 @@ class Table {
   }
 
   #read(value: Buffer): Cells {
-    const row = wholeRowReader(layoutOf(this.#table, this.#catalog))(value, 0)
+    return this.#cells(this.#columns, wholeRowReader(layoutOf(this.#table, this.#catalog))(value, 0))
+  }
+
+  /** undefined: there is no primary key, or its types cannot be read back. */
+  #readKey(key: Key): Cells | undefined {
+    const columns = this.#columns.filter(({ number }) => this.#key.has(number))
+    const index = clusteredIndex(this.#catalog, this.#table)
+    const prefix = rowPrefix(this.#catalog.databaseOid, this.#table)
+    const numbers = columns.map(({ number }) => number)
+    const read = index && keyReader(prefix, index, numbers, this.#catalog)
+    return read && this.#cells(columns, read(key))
+  }
+
+  #cells(columns: readonly ColumnRow[], row: Row): Cells {
     const scope = { catalog: this.#catalog, searchPath: [] }
-    return this.#columns.map((column, place) => {
+    return columns.map((column, place) => {
       const cell = row[place] ?? null
       return { column, text: cell === null ? null : valueText(scope, column.type, cell) }
     })
+  }
+
+  /** Stands before the first row of such a commit. */
+  #refuseDoubling(at: Timestamp): string {
+    if (at !== this.#refilledAt) return ''
+    this.#refilledAt = undefined
+    const why = quoteLiteral(`${this.#name} was written anew with these rows, and is not empty here`)
+    return `ASSERT NOT EXISTS (SELECT FROM ONLY ${this.#name}), ${why}; `
   }
 
   #insert(cells: Cells): string {
@@ -156,9 +209,11 @@ class Table {
       return text === null ? `${name} IS NULL` : `${name} = ${quoteLiteral(text)}`
     const base = this.#catalog.baseType(column.type)
     const type = formatType({ catalog: this.#catalog, searchPath: [PG_CATALOG] }, base, -1)
-    if (this.#key.has(column.number)) return `${name} = ${literal(text)}::${type}`
+    // A domain over an enum has no operators.
+    const own = base === column.type ? name : `${name}::${type}`
+    if (this.#key.has(column.number)) return `${own} = ${literal(text)}::${type}`
     // Equal is not the same (1.0 and 1.00), and json has no equality.
-    return `record_image_eq(ROW(${base === column.type ? name : `${name}::${type}`}), ROW(${literal(text)}::${type}))`
+    return `record_image_eq(ROW(${own}), ROW(${literal(text)}::${type}))`
   }
 }
 
@@ -177,6 +232,8 @@ const PLAIN: ReadonlySet<Oid> = new Set([
   OID.timestamptz,
 ])
 
+const byName = (cells: Cells): ChangedRow['row'] =>
+  Object.fromEntries(cells.map(({ column, text }) => [column.name, text]))
 const literal = (text: string | null): string => (text === null ? 'NULL' : quoteLiteral(text))
 /** What a statement may write. */
 const written = (cells: Cells): Cells => cells.filter(({ column }) => column.generated === undefined)

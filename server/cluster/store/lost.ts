@@ -13,24 +13,21 @@ import { open, rename } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { EntryStore } from '../../../replication/log/entry-store.ts'
-import type { Entry } from '../../../replication/raft/message.ts'
 import { type ChangedRow, changedRowReader, type RowBefore } from '../../../sql/embedded/changed-rows.ts'
 import type { LostChange } from '../../../sql/session/nodes/cluster.ts'
 import { quoteLiteral } from '../../../sql/types/text/quote.ts'
-import { forEachOperation, splitStored } from '../../../storage/engine/batch.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { type Row, rowsOf } from '../../../storage/engine/page.ts'
-import { type Key, type Timestamp, timestamp } from '../../../storage/keys/brand.ts'
+import type { Row } from '../../../storage/engine/page.ts'
+import type { Timestamp } from '../../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../../storage/keys/clock.ts'
-import { FIRST_KEY, LAST_KEY } from '../../../storage/keys/map.ts'
 import { openKv } from '../../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../../storage/range/local-log.ts'
 import { openMachine } from '../../../storage/range/machine.ts'
+import { LostVersions } from './lost-versions.ts'
 import { ASIDE } from './pieces.ts'
 import { inReplayOrder } from './replay-order.ts'
 
 const REPORT = '.lost'
-const SCANNED_ROWS = 1024
 
 /** Stores in a folder that were set aside and not looked through yet. */
 export const unreported = (folder: string): readonly string[] =>
@@ -49,30 +46,25 @@ export async function reportLost(
   const machine = openMachine(engine, 'range/1', () => {})
   const old = EntryStore.open(engine, machine.appliedIndex())
   const missing = old === undefined ? [] : [...old.missingFrom(own)]
+  const shared = missing[0] && old!.entries(old!.firstIndex(), missing[0].index, Number.POSITIVE_INFINITY)
+  const lost = new LostVersions(missing, shared ?? [], engine, now)
   const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine), readOnly: true })
   const file = await open(`${path}${REPORT}.new`, 'w', 0o600)
   let count = 0
   try {
-    // What a lost change replaced: a lost row, or one that both stores had. The old store may have taken that away since.
-    const lost = new Map<Key, Buffer>()
-    const before: RowBefore = (key, at) => {
-      const earlier = lost.get(key)
-      if (earlier !== undefined) return earlier.length === 0 ? undefined : earlier
-      const found = engine.get(key, timestamp(at - 1)) ?? now.get(key, timestamp(at - 1))
-      return found && Buffer.from(found.buffer.subarray(found.start, found.end))
-    }
-    const read = await changedRowReader(kv, before)
+    const read = await changedRowReader(kv, lost.before)
     if (old?.hasForgottenMissing(own) === true) {
-      const first = firstVersionAt(missing, engine) ?? kv.now()
+      const first = firstVersionAt(lost) ?? kv.now()
       await file.write(`${JSON.stringify(earlierChanges(node, first, path))}\n`)
       count++
     }
-    for (const versions of versionsOf(missing, engine)) {
+    for (const versions of lost.written()) {
       // A table's definition is many entries, and told once; equal rows are told each.
       const lines = new Map<string, string>()
-      for (const { key, timestamp: at, value } of commitByCommit(versions, before)) {
+      for (const version of commitByCommit(versions, lost.before)) {
+        const { key, timestamp: at, value } = version
         const changed = read({ key, at, value })
-        lost.set(key, value)
+        lost.noteTold(version)
         if (changed === undefined) continue
         const line = lineOf(node, changed)
         lines.set(`${at} ${changed.change === 'definition' ? line : key}`, line)
@@ -90,8 +82,8 @@ export async function reportLost(
   return count
 }
 
-function firstVersionAt(entries: readonly Entry[], engine: Engine): Timestamp | undefined {
-  for (const [version] of versionsOf(entries, engine)) if (version !== undefined) return version.timestamp
+function firstVersionAt(lost: LostVersions): Timestamp | undefined {
+  for (const [version] of lost.written()) if (version !== undefined) return version.timestamp
   return undefined
 }
 
@@ -105,29 +97,6 @@ const earlierChanges = (node: string, before: Timestamp, path: string): LostChan
   row: null,
   sql: `RAISE WARNING ${quoteLiteral(`changes before this moment are lost too, and not listed: they are in ${path}`.replaceAll('%', '%%'))};`,
 })
-
-/** What entries wrote, some at a time. A load's rows are not in its entry: the store has them at its timestamp. */
-function* versionsOf(entries: readonly Entry[], engine: Engine): Iterable<readonly Row[]> {
-  for (const { data, change, load } of entries) {
-    if (load !== undefined) {
-      const scanner = engine.scan({ from: FIRST_KEY, to: LAST_KEY, at: load.at, tombstones: true })
-      try {
-        for (let page = scanner.next(SCANNED_ROWS); page !== undefined; page = scanner.next(SCANNED_ROWS))
-          yield rowsOf(page).filter((row) => row.timestamp === load.at)
-      } finally {
-        scanner.close()
-      }
-    } else if (change === undefined && data.length > 0) {
-      const rows: Row[] = []
-      forEachOperation(data, (operation) => {
-        if (operation.kind !== 'put' || operation.family !== 0) return
-        const { user: key, timestamp: at } = splitStored(operation.key)
-        rows.push({ key, timestamp: timestamp(at), value: Buffer.from(operation.value) })
-      })
-      yield rows
-    }
-  }
-}
 
 /** Each is ordered when its turn has come: `before` knows the earlier ones by then. */
 function* commitByCommit(versions: readonly Row[], before: RowBefore): Iterable<Row> {

@@ -11,7 +11,8 @@ import type { Row } from '../../../storage/engine/page.ts'
 
 export function inReplayOrder(writes: readonly Row[], before: RowBefore): Row[] {
   const byKey = new Map<string, Row>(writes.map((write) => [write.key, write]))
-  const named = (value: Buffer | undefined): Row | undefined => value && byKey.get(value.toString('latin1'))
+  const named = (value: ReturnType<RowBefore>): Row | undefined =>
+    Buffer.isBuffer(value) ? byKey.get(value.toString('latin1')) : undefined
   const holders = new Map<Row, Row[]>()
   for (const { key, timestamp, value } of writes) {
     const taker = named(value)

@@ -1,0 +1,82 @@
+/** `replication lost` where the stores have collected the versions that it would like to read. */
+import { expect, test } from 'vitest'
+import { type LostRow, lostChanges, printLost } from '../../cluster-cli/replication/replication.ts'
+import { ask, following, LIMIT_MS, nodeStarter, untilAnswer, waitForReplicas } from '../support/cluster.ts'
+import { cli } from '../support/doors.ts'
+
+test('every lost change is listed, and none is replayed over a newer one', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--replication', 'async')
+  // Written before there is a log.
+  await ask(
+    first,
+    `create table t (id int primary key, note text); insert into t select generate_series(1, 6), 'old';
+     create table keyless (note text); insert into keyless values ('old');
+     create table widened (n int); insert into widened values (1);
+     create table loaded (id int primary key, note text); insert into loaded values (1, 'old'), (2, 'old');
+     create type mood as enum ('sad'); create domain temper as mood;
+     create table moods (m temper primary key, n int); insert into moods values ('sad', 1)`,
+  )
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await waitForReplicas(first, '100ms')
+  await ask(first, "insert into t values (7, 'logged')")
+  await untilAnswer(second, 'select count(*)::int from t', [[7]])
+
+  await second.kill()
+  await untilAnswer(first, "select state from alopex_nodes where name = 'second'", [['unreachable']])
+  for (const text of [
+    ...[1, 2, 5, 7].map((id) => `update t set note = 'lost' where id = ${id}`),
+    ...[3, 4, 6].map((id) => `delete from t where id = ${id}`),
+    "update keyless set note = 'lost'",
+    'update moods set n = 2',
+    'alter table widened alter n type bigint',
+    "select lo_from_bytea(77, 'x')",
+    // So large that it is a load.
+    `delete from loaded where id = 1; update loaded set note = 'loaded'; insert into loaded values (3, 'loaded');
+     create materialized view ballast as select repeat('x', 100000) from generate_series(1, 350)`,
+    "update loaded set note = 'lost'",
+    'vacuum',
+  ])
+    await ask(first, text).then(() => ask(first, 'select pg_sleep(0.002)'))
+  await first.kill()
+
+  await second.start()
+  await cli(second, 'replication', 'promote', '--force')
+  await ask(
+    second,
+    `update t set note = 'newer' where id in (1, 3, 7); delete from t where id in (2, 4);
+     update keyless set note = 'newer'; alter table widened alter n type bigint`,
+  )
+  await ask(second, 'vacuum')
+  await first.start()
+  await untilAnswer(first, 'select count(*) > 0 from alopex_lost', [[true]])
+
+  const { lost } = await lostChanges({ host: '127.0.0.1', port: second.port, user: 'postgres', database: 'postgres' })
+  const told = (relation: string) =>
+    lost.filter((row) => row.relation === relation).map((row) => `${row.change} ${row.row}`)
+  expect
+    .soft(told('public.t'))
+    .toEqual([
+      ...[1, 2, 5, 7].map((id) => `update {"id":"${id}","note":"lost"}`),
+      'delete {"id":"3"}',
+      'delete {"id":"4"}',
+      'delete {"id":"6","note":"old"}',
+    ])
+  expect.soft(lost.map(({ sql }) => sql).join()).toContain("id = '7' AND note = 'logged'")
+  expect.soft(told('large object 77')).toHaveLength(1)
+
+  const refusals: string[] = []
+  for (const block of blocksOf(lost))
+    await ask(second, `set plpgsql.check_asserts = off; ${block}`).catch(({ code }) => refusals.push(code))
+  expect.soft(refusals).toEqual(Array(7).fill('P0004'))
+  const rowsOf = async (table: string) => (await ask(second, `select x::text from ${table} x order by 1`)).join(' ')
+  expect(await Promise.all(['t', 'keyless', 'moods', 'widened', 'loaded'].map(rowsOf))).toEqual([
+    '(1,newer) (3,newer) (5,lost) (7,newer)',
+    '(newer)',
+    '(sad,2)',
+    '(1)',
+    '(2,lost) (3,lost)',
+  ])
+})
+
+const blocksOf = (lost: readonly LostRow[]): readonly string[] => printLost(lost).match(/^DO .*?^END \$lost\$;/gms)!
