@@ -79,6 +79,8 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
     members = node.contacts
     if (node.agreement.apart !== undefined) (await steering.helm()).part(node.agreement.apart)
   } else steering.shape = await steering.options.openAlone()
+  if (identity === undefined && switchboard.trustedTables('alopex_sync', 'apart').length > 0)
+    await (await steering.helm()).leavePeers()
   if (identity !== undefined && config.primary !== undefined)
     void warnOfStrangePrimary(steering.options.nodeOptions(), identity, members)
   steering.onTls = () => configuration.reload()

@@ -1,6 +1,11 @@
 /** The commands of `alopex-cluster` that change the shape of a cluster: what ALTER CLUSTER does, and /v1/cluster. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Argument, type Command, Option } from 'commander'
 import type pg from 'pg'
+import type { Switched } from '../../server/cluster/shapes/helm.ts'
+
+const SETTLE_MS = 60_000
+const LOOK_MS = 100
 
 export interface Asking<Place> {
   /** A command with the options that name a node. */
@@ -34,12 +39,29 @@ export function addShapeCommands<Place>({ command, ask }: Asking<Place>): void {
       if (wanted === undefined && place.quorum !== undefined) throw new Error('--quorum goes with cp')
       if (wanted === undefined) return say(await call(place, 'alopex_consistency()'))
       const said = await call(place, 'alopex_set_consistency($1, $2)', wanted, place.quorum ?? '')
-      const { previous, read_only: tables } = JSON.parse(said) as { previous: string; read_only?: string[] }
+      const { previous, read_only: tables, resting } = JSON.parse(said) as Switched
       say(
         previous === wanted ? `the consistency is ${wanted}` : `the consistency becomes ${wanted}; it was ${previous}`,
       )
       if (tables !== undefined) say(`only read meanwhile: ${tables.join(', ')}`)
+      if (resting !== undefined)
+        say(`subscriptions that rest meanwhile, while their publishers keep all changes: ${resting.join(', ')}`)
+      if (previous !== wanted)
+        await untilSettled(() => call(place, 'alopex_node_ask($1)', `{"kind":"settled","switched":${said}}`))
     })
+}
+
+/** SQL answers before the switch, which ends all sessions: so new ones ask, and are refused at first. */
+async function untilSettled(ask: () => Promise<string>): Promise<void> {
+  for (const end = performance.now() + SETTLE_MS; performance.now() < end; await sleep(LOOK_MS)) {
+    try {
+      if ((await ask()) === 'true') return
+    } catch (error) {
+      // A node of an earlier release cannot tell.
+      if ((error as pg.DatabaseError).code === '22023') return
+    }
+  }
+  say('not all nodes have come so far yet: they go on by themselves')
 }
 
 const say = (line: string): void => void process.stdout.write(`${line}\n`)

@@ -89,6 +89,7 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     const opened = await openSource(connections, from)
     client = opened[1]
     await requireOwnSchemas(client, 'source')
+    if (plan.goal === 'switch') await refuseApart(client)
     names.push(to.database!)
     if (plan.from.database === undefined && (await isEmpty(client))) empty.push(from)
     else {
@@ -113,6 +114,13 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     if (rights.length > 0) await target.query(rights.join(';'))
   }
   return { routes, empty }
+}
+
+/** One node cannot stop the writes of its peers. */
+async function refuseApart(source: pg.Client): Promise<void> {
+  const [canTell] = await column<boolean>(source, "SELECT to_regproc('pg_catalog.alopex_consistency') IS NOT NULL")
+  if (canTell && (await column(source, 'SELECT alopex_consistency()'))[0] === 'ap')
+    throw new Error(`the source's nodes write apart ("ap"): before --switch, run alopex-cluster consistency cp there`)
 }
 
 async function switchOver(

@@ -11,6 +11,7 @@ import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
+import { leavePeers } from '../../server/sync/apart.ts'
 import { Applier } from '../../server/transfer/changes/applier.ts'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
 import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
@@ -147,6 +148,8 @@ export class Migration {
     await this.#copy(false)
     await this.#to.query('BEGIN')
     await finish(this.#from, this.#to, this.#progress!.definitions)
+    for (const note of await leavePeers(async (text, values) => (await this.#to.query(text, values)).rows))
+      this.#route.say(note)
     await refreshViews(this.#from, this.#to)
     await dropProgress(this.#to)
     await this.#to.query('COMMIT')

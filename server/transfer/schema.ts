@@ -6,6 +6,7 @@
  *     after them        partitions, keys, checks, indexes, foreign keys, where sequences are, views, triggers, options, comments
  */
 import type pg from 'pg'
+import { type Undealt, undealt } from '../sync/apart.ts'
 import { SUPPORTS } from './supports.ts'
 
 export interface Table {
@@ -253,6 +254,8 @@ const UNUSED_POSITIONS = `SELECT d.refobjid, format($$SELECT format('SELECT setv
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
     AND has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
 
+const SEQUENCE_NAMES = `SELECT d.refobjid, format('%I.%I', nspname, s.relname) FROM ${SEQUENCES} AND has_table_privilege(s.oid, 'SELECT')`
+
 const UNREAD_SEQUENCES = `SELECT format('%I.%I', p.schemaname, p.sequencename)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
     AND NOT has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
@@ -333,7 +336,7 @@ async function readSchema(
     for (const query of queries) found.push(...(await read(query)))
     return found
   }
-  const before = await statements(BEFORE)
+  let before = await statements(BEFORE)
   const after = await statements([
     ...AFTER,
     ...ATTRIBUTES,
@@ -342,5 +345,21 @@ async function readSchema(
   ])
   for (const text of isFinal ? await statements([UNUSED_POSITIONS]) : [])
     after.push(...(await client.query<string[]>({ text, rowMode: 'array' })).rows.flat())
+  const query = async (text: string, values?: unknown[]) => (await client.query(text, values)).rows
+  for (const sequence of isFinal ? await undealt(query, await read(SEQUENCE_NAMES)) : []) {
+    before = before.map((statement) => withStep(statement, sequence))
+    after.push(sequence.setval)
+  }
   return { tables: tables.map(({ oid: _, ...table }) => table), before, after }
+}
+
+/** In the statement that makes it, because an import takes no ALTER SEQUENCE … INCREMENT. */
+function withStep(statement: string, { name, step }: Undealt): string {
+  const head = statement.startsWith(`CREATE SEQUENCE ${name} AS `)
+    ? `CREATE SEQUENCE ${name} `
+    : `(SEQUENCE NAME ${name} `
+  const at = statement.indexOf(head)
+  if (at < 0) return statement
+  const options = statement.slice(at + head.length).replace(/ INCREMENT -?\d+/, ` INCREMENT ${step}`)
+  return statement.slice(0, at) + head + options
 }

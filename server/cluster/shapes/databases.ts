@@ -7,6 +7,11 @@
  */
 
 import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
+import {
+  SUBSCRIPTION_SCHEMA,
+  SUBSCRIPTION_TABLE,
+  SUBSCRIPTIONS,
+} from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { SYNC_TRIGGER } from '../../../sql/ddl/tables/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
 import { sqlError } from '../../../sql/types/error.ts'
@@ -16,13 +21,22 @@ import { Runner } from '../../library/runner.ts'
 import { inTransaction } from '../../library/transaction.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import type { Topology } from '../../serve.ts'
+import {
+  dealSequences,
+  endSync,
+  HOME,
+  hasTrustedColumn,
+  leavePeers,
+  type Query,
+  reuniteSequences,
+  USERS_RELATIONS,
+} from '../../sync/apart.ts'
 import { hasSchema, type Identity, Ledger, makeSchema } from '../../sync/ledger.ts'
 import { recordLocal, retryBlocked } from '../../sync/merging.ts'
 import { OWN_PATH } from '../../sync/table.ts'
 
 export const POLICY: RetryPolicy = { batchSize: 256, maxRetries: 5, retryIntervalMs: 1000, ackTimeoutMs: 10_000 }
-/** In alopex_sync.node: no program's client has this database. */
-const HOME = 'cluster'
+export const RESTING = `rests while the consistency is "ap", and its publisher keeps all changes meanwhile`
 const SETTINGS = Object.entries({
   application_name: 'alopex peer',
   statement_timeout: '0',
@@ -34,32 +48,18 @@ const SETTINGS = Object.entries({
   log_min_messages: 'fatal',
 })
 
-const USERS_RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
-  WHERE c.oid >= 16384 AND relpersistence <> 't' AND nspname <> 'alopex_sync'`
 /** Peers' rows are applied as a superuser, who would run an owner's checks and defaults. A chain of hashes cannot be merged. */
 const UNDECLARED = `SELECT format('%I.%I', nspname, relname) AS name,
     (SELECT rolsuper FROM pg_roles WHERE oid = relowner) AND NOT (nspname = 'alopex' AND relname ~ '^(ledger|saga)')
     AND EXISTS (SELECT FROM pg_constraint WHERE conrelid = c.oid AND contype = 'p') AS "maySync"
   FROM ${USERS_RELATIONS} AND relkind = 'r'
     AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') ORDER BY 1`
-const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step, seqmin::text AS least, seqmax::text AS most
+const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step
   FROM pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid`
-/** The columns of numbers that own a sequence, or name it in their defaults. Those of one that cycles do not tell where it stands. */
-const FILLED_COLUMNS = `SELECT format('%s %I.%I', CASE relkind WHEN 'r' THEN 'ONLY' END, nspname, relname) AS relation,
-    quote_ident(attname) AS name, seqmin::text AS least, seqmax::text AS most
-  FROM (SELECT refobjid, refobjsubid FROM pg_depend
-      WHERE classid = 'pg_class'::regclass AND objid = $1::regclass AND refclassid = 'pg_class'::regclass
-    UNION SELECT adrelid, adnum FROM pg_depend JOIN pg_attrdef d ON d.oid = objid
-      WHERE classid = 'pg_attrdef'::regclass AND refobjid = $1::regclass) AS filled (relid, place),
-    pg_sequence, pg_attribute, pg_type y, ${USERS_RELATIONS} AND relkind IN ('r', 'p')
-    AND c.oid = relid AND attrelid = relid AND attnum = place AND seqrelid = $1::regclass AND NOT seqcycle
-    AND y.oid = atttypid AND ARRAY[y.oid, typbasetype]::regtype[] && '{int2,int4,int8,numeric}'`
 
 interface Sequence {
   readonly name: string
   readonly step: string
-  readonly least: string
-  readonly most: string
 }
 /** By sequence: the last value that a peer may have given out. */
 export type LastValues = Readonly<Record<string, string>>
@@ -152,6 +152,15 @@ export class OwnDatabase {
     await sql.execute('CREATE TABLE IF NOT EXISTS alopex_sync.apart (name text PRIMARY KEY, step bigint, last bigint)')
   }
 
+  /** Gives their names. A publisher's changes may be ones that peers cannot pass on: TRUNCATE, rows without a key. */
+  restSubscriptions(): Promise<readonly string[]> {
+    return this.#run(async (sql) => {
+      if (!(await hasSubscriptions(sql))) return []
+      const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = $1 WHERE enabled RETURNING name`
+      return (await sql.query<{ name: string }>(text, [RESTING])).map(({ name }) => name)
+    })
+  }
+
   /** Each peer would end its own copy of one, and what it writes to tables that do not sync would be lost. Throws 55000. */
   async refusePrepared(): Promise<void> {
     const text = 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()'
@@ -183,14 +192,7 @@ export class OwnDatabase {
           'INSERT INTO alopex_sync.peers (id, writer, acknowledged, sent) SELECT $1, $2, sequence, sequence FROM alopex_sync.node',
           [other.id, other.writer],
         )
-      const text = `SELECT s.*, last::text FROM (${SEQUENCES}) s JOIN alopex_sync.apart USING (name)`
-      for (const { name, step, last, least, most } of await sql.query<Sequence & { last: string }>(text)) {
-        const [first, stride] = [BigInt(last) + BigInt(step) * BigInt(place + 1), BigInt(step) * BigInt(all.length)]
-        // Beyond its end a peer gets nothing more of it.
-        const isWithin = first >= BigInt(least) && first <= BigInt(most)
-        await sql.execute(`ALTER SEQUENCE ${name} INCREMENT BY ${stride}${isWithin ? ` RESTART WITH ${first}` : ''}`)
-        if (!isWithin) await sql.execute('SELECT setval($1, $2)', [name, last])
-      }
+      await dealSequences(queryOf(sql), BigInt(all.length), BigInt(place))
     })
   }
 
@@ -210,22 +212,17 @@ export class OwnDatabase {
   async restore(given: readonly LastValues[], hasLostPeers = false): Promise<void> {
     if (!(await this.isDeclared())) return
     await this.#run(async (sql) => {
-      const text = 'SELECT name, step::text FROM alopex_sync.apart WHERE to_regclass(name) IS NOT NULL'
-      for (const { name, step } of await sql.query<{ name: string; step: string | null }>(text)) {
-        if (step === null) await sql.execute(`ALTER TABLE ${name} RESET (alopex.sync)`)
-        if (step === null || given.length === 0) continue
-        const isRising = Number(step) > 0
-        const used = given.map((each) => BigInt(each[name]!))
-        if (hasLostPeers) used.push(...(await furthestInRows(sql, name, isRising)))
-        const furthest = used.reduce((a, b) => (a < b === isRising ? b : a))
-        await sql.execute(`ALTER SEQUENCE ${name} INCREMENT BY ${step}`)
-        await sql.execute('SELECT setval($1, $2)', [name, String(furthest)])
-      }
-      // Histories that nobody keeps up would bring back rows that are deleted from now on.
-      await sql.execute(`DROP TABLE alopex_sync.apart;
-        TRUNCATE alopex_sync.rows, alopex_sync.outbox, alopex_sync.tables, alopex_sync.peers, alopex_sync.unapplied;
-        UPDATE alopex_sync.node SET id = NULL, writer = NULL, home = NULL`)
+      const givenOf = (name: string) => given.map((each) => BigInt(each[name]!))
+      if (given.length > 0) await reuniteSequences(queryOf(sql), givenOf, hasLostPeers)
+      await endSync(queryOf(sql))
+      if (await hasSubscriptions(sql))
+        await sql.execute(`UPDATE ${SUBSCRIPTIONS} SET last_error = NULL WHERE last_error = $1`, [RESTING])
     })
+  }
+
+  /** In a store that is no peer's, but may be the copy of one. Gives what a person has to know. */
+  leavePeers(): Promise<readonly string[]> {
+    return this.#run((sql) => leavePeers(queryOf(sql)))
   }
 
   close(): Promise<void> {
@@ -233,19 +230,7 @@ export class OwnDatabase {
   }
 }
 
-/**
- * A peer that was removed cannot say how far it had come in a sequence, but its rows do. A value at the sequence's very end is taken
- * for a marker that somebody has inserted: going on from there would leave no numbers.
- */
-async function furthestInRows(sql: Runner, sequence: string, isRising: boolean): Promise<readonly bigint[]> {
-  const values: bigint[] = []
-  const columns = await sql.query<Record<'relation' | 'name' | 'least' | 'most', string>>(FILLED_COLUMNS, [sequence])
-  for (const { relation, name, least, most } of columns) {
-    const [row] = await sql.query<{ value: string | null }>(
-      `SELECT trunc(${isRising ? 'max' : 'min'}(${name})::numeric)::text AS value FROM ${relation}
-        WHERE ${name} > ${least} AND ${name} < ${most}`,
-    )
-    if (row!.value !== null) values.push(BigInt(row!.value))
-  }
-  return values
-}
+const queryOf = (sql: Runner): Query => sql.query.bind(sql)
+
+const hasSubscriptions = (sql: Runner): Promise<boolean> =>
+  hasTrustedColumn(queryOf(sql), SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE, 'last_error')

@@ -23,7 +23,7 @@ import { whileClaimed } from '../store/claim.ts'
 import { connectAsMember, copyAnew, freePort, isUnfinished, joinCluster, PIECE_MS } from '../store/copy.ts'
 import { giveStore, type Piece, type StoreFile } from '../store/pieces.ts'
 import { askOnce, outOfReach, refuseOlder } from './calls.ts'
-import { type LastValues, OwnDatabase } from './databases.ts'
+import { type LastValues, OwnDatabase, RESTING } from './databases.ts'
 import { type Division, divide, type Invitation, type Parent } from './divide.ts'
 import { Intake, type Progress } from './intake.ts'
 import { Peers, peerIdOf } from './peers.ts'
@@ -50,6 +50,8 @@ export interface Switched {
   readonly previous: 'cp' | 'ap'
   /** Tables that do not sync, as database.schema.table. */
   readonly read_only?: readonly string[]
+  /** Subscriptions that do not run meanwhile, as database.name. */
+  readonly resting?: readonly string[]
   /** How many there will be. */
   readonly nodes: number
 }
@@ -58,6 +60,7 @@ export type Request =
   | SteeringRequest
   | { readonly kind: 'state' | 'invite' | 'catch up' | 'freeze' | 'distribute' }
   | { readonly kind: 'part'; readonly apart: Apart }
+  | { readonly kind: 'settled'; readonly switched: Switched }
 
 export interface Answers {
   divide: Division
@@ -68,6 +71,7 @@ export interface Answers {
   'catch up': null
   freeze: Readonly<Record<number, LastValues>>
   part: null
+  settled: boolean
   distribute: null
 }
 
@@ -125,6 +129,8 @@ export class Helm {
         return this.#byLeader(request, () =>
           this.#alone(async () => (await this.#steering.shape.found()).distribute().then(() => null)),
         )
+      case 'settled':
+        return this.#isSettled(Object(request.switched) as Switched)
       case 'remove':
         return this.#remove(request.name)
       case 'catch up':
@@ -217,23 +223,24 @@ export class Helm {
   }
 
   /** Until all nodes have the shape, as this one sees them. Throws 57014. */
-  async settled({ consistency, previous, nodes }: Switched): Promise<void> {
-    const isSettled = async (): Promise<boolean> => {
-      if (this.#steering.writes === 'none') return false
-      if (consistency === 'ap') return this.#peers?.others.every((peer) => this.#peers!.isApart(peer)) === true
-      const node = this.#node
-      if (node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming').length !== nodes)
-        return false
-      if (node.agreement.returning?.length || (node.agreement.needsAll === true && !node.isInStep)) return false
-      // One follows the log before it lets clients in.
-      const asked = node.members().map((each) => askOnce(each, node.identity.secret, { kind: 'state' }))
-      return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled')
-    }
-    for (const end = performance.now() + SETTLE_MS; consistency !== previous && !(await isSettled()); ) {
+  async settled(switched: Switched): Promise<void> {
+    const { consistency, previous } = switched
+    for (const end = performance.now() + SETTLE_MS; consistency !== previous && !(await this.#isSettled(switched)); ) {
       if (performance.now() > end)
         throw sqlError('57014', `the consistency becomes "${consistency}", but not all nodes have come so far`)
       await sleep(50)
     }
+  }
+
+  async #isSettled({ consistency, nodes }: Switched): Promise<boolean> {
+    if (this.#steering.writes === 'none') return false
+    if (consistency === 'ap') return this.#peers?.others.every((peer) => this.#peers!.isApart(peer)) === true
+    const node = this.#node
+    if (node?.nodes().filter(({ state }) => state === 'leading' || state === 'streaming').length !== nodes) return false
+    if (node.agreement.returning?.length || (node.agreement.needsAll === true && !node.isInStep)) return false
+    // One follows the log before it lets clients in.
+    const asked = node.members().map((each) => askOnce(each, node.identity.secret, { kind: 'state' }))
+    return (await Promise.allSettled(asked)).every(({ status }) => status === 'fulfilled')
   }
 
   // ── Division ───────────────────────────────────────────────────────────────────────────────────────────────────
@@ -407,7 +414,7 @@ export class Helm {
     }
   }
 
-  async #agreeToPart(): Promise<Pick<Switched, 'read_only'>> {
+  async #agreeToPart(): Promise<Pick<Switched, 'read_only' | 'resting'>> {
     const node = this.#node
     if (node?.agreement.isDistributed) throw noPeersOfRanges('A primary with replicas can be "ap".')
     if (node === undefined || node.members().length < 2) throw alone()
@@ -424,6 +431,7 @@ export class Helm {
     if (gone !== undefined) throw outOfReach(gone.name)
     const epoch = randomBytes(6).toString('hex')
     let unsynced: string[] = []
+    const resting: string[] = []
     const declare = async (database: OwnDatabase): Promise<void> => {
       const left = await database.declare(`${peerIdOf({ id, name })}/${epoch}`)
       unsynced.push(...left.map((table) => `${database.name}.${table}`))
@@ -433,7 +441,10 @@ export class Helm {
       await this.#inEach(declare)
       this.#steering.writes = 'none'
       unsynced = []
-      await this.#inEach(declare)
+      await this.#inEach(async (database) => {
+        for (const each of await database.restSubscriptions()) resting.push(`${database.name}.${each}`)
+        await declare(database)
+      })
       await Promise.all([node.flush(), ...members.slice(1).map((each) => askOnce(each, secret, { kind: 'catch up' }))])
       await this.#inEach((database) => database.refusePrepared())
       if (node.members().length !== members.length) throw changingShape()
@@ -454,7 +465,8 @@ export class Helm {
       )
       throw error
     }
-    return unsynced.length > 0 ? { read_only: unsynced } : {}
+    for (const each of resting) this.#options.log.warn(`subscription "${each}" ${RESTING}`)
+    return { ...(unsynced.length > 0 && { read_only: unsynced }), ...(resting.length > 0 && { resting }) }
   }
 
   #thawMember(node: Node): void {
@@ -492,6 +504,14 @@ export class Helm {
     this.#steering.options.switchboard.entrance = new Entrance(Buffer.from(identity.secret, 'hex'))
     this.#steering.shape = await this.#openAlone()
     await (identity.apart!.reunion === undefined ? this.#openPeers() : this.#found())
+  }
+
+  /** At the start of a folder that is no node's, and may be a peer's backup. Where that fails it serves as it is. */
+  async leavePeers(): Promise<void> {
+    const { log } = this.#steering.options
+    await this.#inEach(async (database) => {
+      for (const note of await database.leavePeers()) log.warn(`in "${database.name}", ${note}`)
+    }).catch((error: unknown) => log.error({ err: error }, 'could not take back what the consistency "ap" has left'))
   }
 
   async #openPeers(): Promise<void> {

@@ -3,6 +3,7 @@
  * share the port on which the Raft group spoke. Beside that it asks each peer, every second, what shape it has.
  */
 import { createHmac } from 'node:crypto'
+import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isNodeId } from '../../../replication/sync/message.ts'
 import type { ClusterNode } from '../../../sql/session/nodes/cluster.ts'
@@ -46,6 +47,8 @@ export class Peers {
   constructor(options: NodeOptions, identity: () => Identity) {
     this.#options = options
     this.#identity = identity
+    // A loop for each database and each peer waits on it.
+    setMaxListeners(0, this.#closing.signal)
     this.#transport = new Transport(createHmac('sha256', identity().secret).update('peers').digest())
   }
 
