@@ -7,6 +7,9 @@ import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { opened } from '../replication/replication.ts'
 
 export const APPLICATION = 'alopex-cluster migrate'
+/** A database may give its sessions a lesser role. Who is no superuser may have asked for a greater one, and keeps it. */
+const AS_SUPERUSER = `SELECT pg_catalog.set_config('role', 'none', false) FROM pg_catalog.pg_roles
+  WHERE rolname OPERATOR(pg_catalog.=) session_user AND rolsuper`
 
 /** `host:port`, `host:port/database`, or what psql takes: a URL, or `host=… dbname=…`. */
 export function readFrom(text: string, user: string): pg.ClientConfig {
@@ -52,6 +55,7 @@ export class Connections {
     this.#clients.add(client)
     if (this.#isClosed) this.close()
     await client.query(SETTINGS)
+    await client.query(AS_SUPERUSER)
     return client
   }
 

@@ -60,7 +60,7 @@ export interface Exported {
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
 const PLAIN_STYLES = `SET LOCAL DateStyle = ISO; SET LOCAL IntervalStyle = postgres; SET LOCAL extra_float_digits = 3;
-  SET LOCAL standard_conforming_strings = on`
+  SET LOCAL standard_conforming_strings = on; SET LOCAL quote_all_identifiers = off`
 
 export async function exportTables(
   client: pg.ClientBase,

@@ -244,6 +244,30 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'nulls', 'select a[1] is null, a[2] from t')).toBe('t|NULL\n')
   })
 
+  test("the databases' own settings do not matter", { timeout: LIMIT_MS }, async () => {
+    const odd = `create role lesser; ${[
+      'quote_all_identifiers = on',
+      'role = lesser',
+      'transform_null_equals = on',
+      'backslash_quote = off',
+      'exit_on_error = on',
+      'session_replication_role = replica',
+      'default_transaction_deferrable = on',
+      'xmlbinary = hex',
+    ]
+      .map((setting) => `alter database odd set ${setting}`)
+      .join(';')}`
+    await make(
+      'odd',
+      `create table t (id serial primary key, r regclass, a text check (a <> E'\\\\'''));
+      insert into t (r) values ('t'); create view v as select id, r from t; ${odd}`,
+    )
+    await run(target, 'postgres', `create database odd; ${odd.replace('identifiers = on', 'identifiers = off')}`)
+    expect(await migrate('odd', '--switch').ended).toEqual({ code: 0, said: expect.stringContaining('switched after') })
+    expect(await run(target, 'odd', 'set role none; table v')).toBe('1|t\n')
+    await expect(run(source, 'odd', 'set role none; delete from t')).rejects.toThrow('has moved')
+  })
+
   test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
     const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;
       create function alopex_migration.refuse() returns trigger language plpgsql as 'begin return null; /* has moved to */ end'`

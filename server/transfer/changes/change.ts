@@ -39,6 +39,7 @@ export class BrokenOff extends Error {}
 export const SETTINGS = Object.entries({
   client_encoding: 'UTF8',
   standard_conforming_strings: 'on',
+  quote_all_identifiers: 'off',
   DateStyle: 'ISO, YMD',
   IntervalStyle: 'postgres',
   TimeZone: 'UTC',
