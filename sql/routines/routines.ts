@@ -80,12 +80,17 @@ function requireFunction(session: Backend, fn: Oid): FunctionRow {
   return row
 }
 
+/** A subscription's statements stand for rows, which PostgreSQL applies without any. Those of its triggers are statements there too. */
+const appliesRows = ({ settings, triggerDepth }: Backend): boolean =>
+  settings.live.isReplica && triggerDepth === 0 && settings.bool('alopex.replica_applies_rows')
+
 /** Runs a trigger function. Yields what it waits for; gives the row it returns, undefined for NULL. */
 export function* callTrigger(
   session: Backend,
   fn: Oid,
   event: TriggerEvent,
 ): Generator<Pause, Row | undefined, undefined> {
+  if (event.on.level === 'statement' && event.on.operation !== 'truncate' && appliesRows(session)) return undefined
   const row = session.catalog.function(fn)
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
   const builtin = row.body === undefined ? BUILTIN_TRIGGERS[row.name] : undefined

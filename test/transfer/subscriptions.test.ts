@@ -207,6 +207,37 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await untilAnswer(here, rows, [['(1,3,c)']])
   })
 
+  test("fires statement triggers for the copy, TRUNCATE and triggers' own statements, as PostgreSQL does", async () => {
+    const table = 'create table watched (id int primary key, n int)'
+    await ask(publisher, `${table}; insert into watched values (1, 1); create publication watched for table watched`)
+    const oracle = await startPostgres()
+    onTestFinished(() => oracle.dispose())
+    for (const server of [here, oracle]) {
+      await ask(
+        server,
+        `${table}; create table below (); create table fired (n serial, what text);
+        create function fire() returns trigger language plpgsql as $$ begin
+          insert into public.fired (what) values (tg_name || ' ' || tg_op);
+          if tg_level = 'ROW' then insert into public.below default values; end if; return null; end $$;
+        create trigger early before insert or update or delete or truncate on watched execute function fire();
+        create trigger late after insert or update or delete or truncate on watched execute function fire();
+        create trigger single after insert or update or delete on watched for each row execute function fire();
+        create trigger nested after insert on below execute function fire(); alter table below enable always trigger nested;
+        alter table watched enable always trigger early, enable replica trigger late, enable replica trigger single`,
+      )
+      await ask(server, `${create} watched with (slot_name = ${server.kind})`)
+      onTestFinished(async () => void (await ask(server, 'drop subscription feed')))
+      await untilAnswer(server, 'table watched', [[1, 1]])
+    }
+    await ask(
+      publisher,
+      'update watched set n = 2; delete from watched; truncate watched; insert into watched values (3, 3)',
+    )
+    for (const server of [here, oracle]) await untilAnswer(server, 'table watched', [[3, 3]])
+    const fired = 'select what from fired order by n'
+    expect(await ask(here, fired)).toEqual(await ask(oracle, fired))
+  })
+
   test('does not delete by the part of a key that is not generated', async () => {
     const table =
       'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'

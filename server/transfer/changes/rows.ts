@@ -10,7 +10,12 @@ const TRANSACTION_BYTES = 16 << 20
 const MESSAGE_BYTES = 64 << 10
 
 /** Gives the number of rows. */
-export async function copyTable(source: pg.ClientBase, target: pg.ClientBase, table: Table): Promise<number> {
+export async function copyTable(
+  source: pg.ClientBase,
+  target: pg.ClientBase,
+  table: Table,
+  statementBytes = TRANSACTION_BYTES,
+): Promise<number> {
   // Each piece is one row.
   const lines = copyOut(
     source,
@@ -27,7 +32,7 @@ export async function copyTable(source: pg.ClientBase, target: pg.ClientBase, ta
     return Buffer.concat(some)
   }
   async function* transaction(): AsyncGenerator<Buffer> {
-    for (let bytes = 0; bytes < TRANSACTION_BYTES && !isOver; ) {
+    for (let bytes = 0; bytes < statementBytes && !isOver; ) {
       const message = await gather()
       bytes += message.length
       yield message

@@ -206,6 +206,7 @@ class Subscriber {
     let position = subscription.position === null ? undefined : readPosition(subscription.position)
     position ??= await this.#copy(here, connection, tableOf)
     if (position === undefined) return
+    await here.query('SET alopex.replica_applies_rows = on')
     const publisher = await this.#call(connection, true)
     const confirmed = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(slot)} AND confirmed_flush_lsn > '${positionText(position)}'`
     if ((await publisher.query(confirmed)).rowCount === 1)
@@ -254,7 +255,8 @@ class Subscriber {
     const tables = (await readTables(reader)).filter((there) => tableOf(there) !== undefined)
     await holdTables(reader, tables, storage)
     await here.query('BEGIN')
-    for (const there of tables) await copyTable(reader, here, tableOf(there)!)
+    // One COPY each, for their statement triggers.
+    for (const there of tables) await copyTable(reader, here, tableOf(there)!, Number.POSITIVE_INFINITY)
     const position = readPosition(rows[0]!.consistent_point)
     const isCommitted = await this.#commit(here, undefined, position)
     await Promise.all([replication.end(), reader.end()])
