@@ -84,6 +84,16 @@ test('what can mean two things has to be said', async () => {
   expect((await load('v\n1,5\n2,25\n', { separator: ';' })).rows).toEqual(['(1.5)', '(2.25)'])
 })
 
+test('numbers that may all be addresses stay text, and the way to numbers is told', async () => {
+  const sales = 'n;x\n1.234.123.200;a\n2.100.200.100;b\n'
+  const said = async (text: string) => describe(await understand(fileOf(text), {}, QUIET))
+  expect((await load(sales, { decimal: ',' })).types).toBe('n text, x text')
+  expect(await said(sales)).toContain('n is text because all its cells may be IPv4 addresses')
+  expect(await said('ip;empty\n10.0.0.1;\n')).not.toContain('IPv4')
+  const { rows } = await load(sales, { decimal: ',' }, 'CREATE TABLE people (n bigint, x text)')
+  expect(rows).toEqual(['(1234123200,a)', '(2100200100,b)'])
+})
+
 test('addresses and lists do not make thousands of decimals', async () => {
   const hosts = 'lat,ip\n52.520,192.168.178.100\n48.137,192.168.178.101\n'
   const rows = ['(52.520,192.168.178.100)', '(48.137,192.168.178.101)']

@@ -14,6 +14,8 @@ export interface FoundColumn {
   readonly type: string
   /** Why it is text, where the cells before this one, or right after it, were something else. */
   readonly slip?: Cell
+  /** It is text because its numbers may all be addresses: text loses nothing, and an address would lose its points. */
+  readonly mayBeAddresses?: true
 }
 
 const KINDS = ['boolean', 'point', 'comma', 'dmy', 'mdy'] as const
@@ -103,6 +105,8 @@ class ColumnStudy {
   found(decimal: Decimal | undefined): FoundColumn {
     const { possible, slip } = this
     if (decimal === '.' && this.isOnly('comma', 'point') && this.#isAllLists) return { type: 'text' }
+    if (this.#isAllAddresses && this.cells > 0 && possible.has('comma') && decimal !== '.')
+      return { type: 'text', mayBeAddresses: true }
     if (this.#isAllAddresses || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
     if (possible.has('boolean')) return { type: 'boolean' }
     if (this.#hasDigits && (possible.has('point') || possible.has('comma'))) {

@@ -35,6 +35,10 @@ export function describe(understood: Understood): string {
     )
   for (const { name, slip } of columns)
     if (slip !== undefined) lines.push(`${name} is text because of line ${slip.line}: "${shortened(slip.text)}"`)
+  for (const { name } of columns.filter(({ mayBeAddresses }) => mayBeAddresses))
+    lines.push(
+      `${name} is text because all its cells may be IPv4 addresses: for numbers, make the table first and say --decimal comma`,
+    )
   return lines.join('\n')
 }
 
