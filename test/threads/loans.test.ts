@@ -1,4 +1,5 @@
 /** Connections that another thread answers: their clients cannot tell. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { describe, expect, test } from 'vitest'
 import { Gate } from '../../sql/executor/exchange/loans.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
@@ -225,6 +226,8 @@ test('a new connection goes to a thread that is less busy, before the first one 
     for (let i = 0; i < 16; i++) for (const client of clients) await ask(client, POINT)
   }
   rig.busy = 0.8
+  // A look that is under way would take this leap for a full thread. The next one then knows of no free cores yet.
+  await sleep(250)
   await onThread(lent, POINT)
   const fresh = await connect('-c application_name=fresh')
   const LENT_ONES = "select application_name from pg_stat_activity where wait_event = 'Thread1'"

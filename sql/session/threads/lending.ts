@@ -103,13 +103,15 @@ export class Lending implements Lender, OtherThreads {
     }))
     const asking = [...this.#offers]
     const arrived = asking.filter(([session]) => !this.#placed.has(session) && this.#isLendable(session, true))
-    for (const [session] of arrived) this.#placed.add(session)
     const now = performance.now()
     const isLocal =
       !this.#trial.isResting(now) &&
       asking.length > 0 &&
       asking.every(([session, connection]) => this.#isLendable(session, false) && connection.clientCore !== undefined)
     const load = { busy: own!, asking: asking.length, arrived: arrived.length, isLocal }
+    // The first look after a pause knows of no free cores, and passes nobody on: who is new stays so for the next.
+    const isBlind = this.#loans.size > 0 && this.#meteredAt !== this.#looks - 1
+    if (!isBlind) for (const [session] of arrived) this.#placed.add(session)
     const moves = balance(load, loads, () => this.#freeCores())
     const { recalled, lent, started, isAmple, isCramped } = moves
     const isPaired = isCramped && this.#pair(asking)
