@@ -761,6 +761,10 @@ export interface ExtensionRow {
   readonly version: string
   /** What its scripts have made. */
   readonly members?: readonly { readonly classOid: Oid; readonly object: Oid }[]
+  /** Of these, what dumps take the contents of, with a WHERE clause or ''. Some may have been dropped since. */
+  readonly dumped?: readonly { readonly relation: Oid; readonly condition: string }[]
+  /** Its scripts have named its schema. */
+  readonly isFixed?: true
   /** Extensions that it needs. */
   readonly requires?: readonly Oid[]
 }

@@ -1,5 +1,6 @@
 /** CREATE SCHEMA with its elements, and what ALTER does to a schema. */
 import type { Node } from '@pgsql/types'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { ownedBy } from '../catalog/privileges/privileges.ts'
 import { tagOf } from '../parser/parser.ts'
 import { makeStatement } from '../session/statement.ts'
@@ -12,19 +13,11 @@ export function registerSchemas(): void {
     const { editor, session } = ddl
     const owner = node.authrole === undefined ? roleOf(ddl) : roleFrom(ddl, node.authrole)
     const name = node.schemaname === undefined || node.schemaname === '' ? editor.role(owner)!.name : node.schemaname
-    requireRight(ddl, 'database', editor.databaseOid, 'C', `permission denied for database ${editor.databaseName}`)
-    if (owner !== roleOf(ddl) && !ownedBy(editor, roleOf(ddl), owner)) requireMember(ddl, owner)
-    if (name.startsWith('pg_'))
-      throw sqlError('42939', `unacceptable schema name "${name}"`, {
-        detail: 'The prefix "pg_" is reserved for system schemas.',
-      })
-    await lockName(ddl, 'namespace', { name })
-    if (editor.namespaceByName(name) !== undefined) {
+    if (!(await makeSchema(ddl, name, owner))) {
       if (node.if_not_exists !== true) throw sqlError('42P06', `schema "${name}" already exists`)
       notice(ddl, `schema "${name}" already exists, skipping`, '42P06')
       return 'CREATE SCHEMA'
     }
-    editor.put('namespace', { oid: editor.nextOid(), name, owner })
     const elements = node.schemaElts ?? []
     if (elements.length > 0) {
       // The elements are made as if the schema stood first in the search path, by its owner.
@@ -47,6 +40,21 @@ export function registerSchemas(): void {
     }
     return 'CREATE SCHEMA'
   })
+}
+
+/** False: it is there already. */
+export async function makeSchema(ddl: Ddl, name: string, owner: Oid): Promise<boolean> {
+  const { editor } = ddl
+  requireRight(ddl, 'database', editor.databaseOid, 'C', `permission denied for database ${editor.databaseName}`)
+  if (owner !== roleOf(ddl) && !ownedBy(editor, roleOf(ddl), owner)) requireMember(ddl, owner)
+  if (name.startsWith('pg_'))
+    throw sqlError('42939', `unacceptable schema name "${name}"`, {
+      detail: 'The prefix "pg_" is reserved for system schemas.',
+    })
+  await lockName(ddl, 'namespace', { name })
+  if (editor.namespaceByName(name) !== undefined) return false
+  editor.put('namespace', { oid: editor.nextOid(), name, owner })
+  return true
 }
 
 /** PostgreSQL's order: sequences, tables, views, indexes, triggers, grants. */

@@ -198,6 +198,8 @@ export abstract class Backend implements ContextHost {
   progress: Progress | undefined
   /** How many triggers run, one inside of another. */
   triggerDepth = 0
+  /** The extension whose script is running. */
+  runningExtension: Oid | undefined
   /** What the event trigger that is running is told. */
   ddlEvent: DdlEvent | undefined
   /** What runs inside what, the innermost last: for errors' CONTEXT. */

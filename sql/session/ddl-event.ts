@@ -21,6 +21,9 @@ export interface DroppedObject {
   readonly schema: string | null
   readonly name: string | null
   readonly identity: string
+  /** As pg_get_object_address takes them. */
+  readonly names: readonly string[]
+  readonly args: readonly string[]
 }
 export type DdlEvent =
   | { readonly kind: 'start' }

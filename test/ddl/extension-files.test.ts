@@ -1,12 +1,14 @@
 /** Extensions that are scripts in a folder: PostgreSQL 15 gives the same answers when it finds these files in its own. */
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, expect, test } from 'vitest'
 import { openMemory, runScript } from './run.ts'
 
-const folder = mkdtempSync(join(tmpdir(), 'alopex-extensions-'))
-afterAll(() => rmSync(folder, { recursive: true }))
+const share = mkdtempSync(join(tmpdir(), 'alopex-extensions-'))
+const folder = join(share, 'extension')
+for (const name of ['extension', 'ledger']) mkdirSync(join(share, name))
+afterAll(() => rmSync(share, { recursive: true }))
 
 const FILES = {
   'shop.control': "comment = 'goods'\ndefault_version = '1.1'\nrequires = 'money_words, hstore'\nrelocatable = true\n",
@@ -34,6 +36,23 @@ DROP TABLE passing;`,
   'keeper--1--2.sql': 'CREATE TABLE again (a int); ALTER EXTENSION keeper ADD TABLE again;',
   'keeper--1--3.sql': `ALTER EXTENSION keeper DROP FUNCTION twice();
 CREATE OR REPLACE FUNCTION twice() RETURNS int LANGUAGE sql AS 'SELECT 3';`,
+  'ledger.control': "default_version = '1'\nschema = books\nrequires = money_words\ndirectory = ledger\n",
+  '../ledger/ledger--1.sql': `CREATE TABLE entry (id serial, note text DEFAULT words(1));
+CREATE TABLE rate (a int);
+SELECT pg_extension_config_dump('entry', '');
+SELECT pg_extension_config_dump('entry_id_seq', '');
+SELECT pg_extension_config_dump('rate', '');
+SELECT pg_extension_config_dump('entry', 'WHERE id > 1');
+CREATE FUNCTION total() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE VIEW totals AS SELECT total();
+ALTER VIEW totals OWNER TO @extowner@;
+CREATE FUNCTION watch() RETURNS event_trigger LANGUAGE plpgsql AS $$BEGIN
+  INSERT INTO books.entry (note) SELECT object_identity || ' ' || in_extension FROM pg_event_trigger_ddl_commands(); END$$;
+CREATE EVENT TRIGGER watch ON ddl_command_end WHEN tag IN ('CREATE FUNCTION') EXECUTE FUNCTION watch();`,
+  '../ledger/ledger--1--2.sql': `DROP FUNCTION total() CASCADE;
+CREATE FUNCTION total() RETURNS text LANGUAGE sql AS 'SELECT words(2)';
+ALTER EXTENSION ledger DROP TABLE rate;`,
+  '../ledger/ledger--2--3.sql': "SELECT pg_extension_config_dump('rate', '');",
   'native.control': "default_version = '1'\nmodule_pathname = '$libdir/native'\n",
   'native--1.sql': "CREATE FUNCTION fast() RETURNS int AS 'MODULE_PATHNAME' LANGUAGE C;\n",
 }
@@ -212,6 +231,55 @@ SELECT to_regclass('freed'), to_regclass('back'), to_regproc('adopted');
     >> SELECT to_regclass('freed'), to_regclass('back'), to_regproc('adopted')
     to_regclass|to_regclass|to_regproc
     freed||
+    "
+  `)
+})
+
+test('an extension makes its schema, marks tables for dumps, and replaces its members', async () => {
+  expect(
+    await run(`
+CREATE EXTENSION ledger CASCADE;
+SELECT extrelocatable, extconfig::regclass[], extcondition FROM pg_extension WHERE extname = 'ledger';
+SELECT pg_extension_config_dump('books.entry', '');
+DROP EVENT TRIGGER watch;
+ALTER EXTENSION ledger UPDATE TO '2';
+ALTER EXTENSION ledger UPDATE TO '3';
+SELECT extconfig::regclass[], books.total(), note FROM pg_extension, books.entry WHERE extname = 'ledger';
+SELECT pg_describe_object(classid, objid, 0) FROM pg_depend WHERE deptype = 'e' AND classid <> 'pg_type'::regclass AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'ledger') ORDER BY 1;
+DROP EXTENSION ledger;
+SELECT relname FROM pg_class WHERE relnamespace = 'books'::regnamespace;
+`),
+  ).toMatchInlineSnapshot(`
+    ">> CREATE EXTENSION ledger CASCADE
+    NOTICE:  00000: installing required extension "money_words"
+    CREATE EXTENSION
+    >> SELECT extrelocatable, extconfig::regclass[], extcondition FROM pg_extension WHERE extname = 'ledger'
+    extrelocatable|extconfig|extcondition
+    f|{books.entry,books.entry_id_seq,books.rate}|{"WHERE id > 1","",""}
+    >> SELECT pg_extension_config_dump('books.entry', '')
+    ERROR:  0A000: pg_extension_config_dump() can only be called from an SQL script executed by CREATE EXTENSION
+    >> DROP EVENT TRIGGER watch
+    ERROR:  2BP01: cannot drop event trigger watch because extension ledger requires it
+    HINT:  You can drop extension ledger instead.
+    >> ALTER EXTENSION ledger UPDATE TO '2'
+    ALTER EXTENSION
+    >> ALTER EXTENSION ledger UPDATE TO '3'
+    ERROR:  55000: table "rate" is not a member of the extension being created
+    >> SELECT extconfig::regclass[], books.total(), note FROM pg_extension, books.entry WHERE extname = 'ledger'
+    extconfig|total|note
+    {books.entry,books.entry_id_seq}|2 coins|books.total() true
+    >> SELECT pg_describe_object(classid, objid, 0) FROM pg_depend WHERE deptype = 'e' AND classid <> 'pg_type'::regclass AND refobjid = (SELECT oid FROM pg_extension WHERE extname = 'ledger') ORDER BY 1
+    pg_describe_object
+    event trigger watch
+    function books.total()
+    function books.watch()
+    sequence books.entry_id_seq
+    table books.entry
+    >> DROP EXTENSION ledger
+    DROP EXTENSION
+    >> SELECT relname FROM pg_class WHERE relnamespace = 'books'::regnamespace
+    relname
+    rate
     "
   `)
 })

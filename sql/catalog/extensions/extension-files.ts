@@ -8,7 +8,7 @@
  * What needs a library in C is not among them: there is nothing to load it.
  */
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { sqlError } from '../../types/error.ts'
 
 export interface ExtensionFiles {
@@ -20,6 +20,7 @@ export interface ExtensionFiles {
   readonly schema: string | undefined
   readonly isRelocatable: boolean
   readonly needsSuperuser: boolean
+  /** Of its scripts. */
   readonly folder: string
 }
 
@@ -35,6 +36,7 @@ export function extensionFiles(path: string, name: string): ExtensionFiles | und
     if (key !== undefined) settings.set(key, quoted?.replaceAll("''", "'") ?? bare ?? '')
   }
   const isOn = (key: string): boolean => /^(true|on|yes|1)$/i.test(settings.get(key) ?? '')
+  const own = resolve(folder, '..', settings.get('directory') ?? resolve(folder))
   return {
     name,
     version: settings.get('default_version') ?? '',
@@ -43,7 +45,7 @@ export function extensionFiles(path: string, name: string): ExtensionFiles | und
     schema: settings.get('schema'),
     isRelocatable: isOn('relocatable'),
     needsSuperuser: (!settings.has('superuser') || isOn('superuser')) && !isOn('trusted'),
-    folder,
+    folder: existsSync(own) ? own : folder,
   }
 }
 

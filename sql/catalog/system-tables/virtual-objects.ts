@@ -1,6 +1,7 @@
 /** System tables about everything but relations: types, functions, operators, schemas, roles, databases, comments, extensions. */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { ArrayValue } from '../../types/value.ts'
 import type { FunctionRow, TypeRow } from '../catalog.ts'
 import { isSharedClass } from '../classes.ts'
 import { namedByOid } from '../descriptors/named-objects.ts'
@@ -384,13 +385,18 @@ function* eventTriggerRows(view: CatalogView): Iterable<RowRecord> {
 
 function* extensionRows(view: CatalogView): Iterable<RowRecord> {
   for (const row of view.ownAll('extension')) {
+    const dumped = row.dumped?.filter(({ relation }) => view.relation(relation) !== undefined) ?? []
     yield {
       oid: row.oid,
       extname: row.name,
       extowner: row.owner,
       extnamespace: row.namespace,
-      extrelocatable: true,
+      extrelocatable: row.isFixed !== true,
       extversion: row.version,
+      ...(dumped.length > 0 && {
+        extconfig: ArrayValue.of(dumped.map(({ relation }) => relation)),
+        extcondition: ArrayValue.of(dumped.map(({ condition }) => condition)),
+      }),
     }
   }
 }

@@ -4,6 +4,7 @@
  *
  *     drop table p      constraint f_a_fkey on f (normal: needs CASCADE) · index p_pkey, type p (auto, internal: go silently)
  */
+import { CLASS } from '../../catalog/classes.ts'
 import type { ObjectAddress } from '../../catalog/system-tables/virtual-depend.ts'
 import { sqlError } from '../../types/error.ts'
 import { type Ddl, describe, notice } from '../context.ts'
@@ -53,6 +54,8 @@ export function dropList(ddl: Ddl, graph: Graph, targets: readonly ObjectAddress
     // A share that is taken for itself alone would leave the whole with a hole.
     const shares = stack === undefined ? (graph.shares.get(exact(address)) ?? []) : []
     for (const owner of [...shares, ...(graph.owners.get(exact(address)) ?? [])]) {
+      // An extension's script may drop what an earlier one has made.
+      if (owner.classOid === CLASS.extension && owner.object === ddl.session.runningExtension) continue
       if (stack === undefined) {
         if (targets.some((target) => covers(target, owner))) return
         throw sqlError(

@@ -25,6 +25,9 @@ import type { ObjectAddress } from '../../catalog/system-tables/virtual-depend.t
 import type { Backend } from '../../session/backend.ts'
 import type { ChangedObject, DroppedObject } from '../../session/ddl-event.ts'
 
+/** Where its schema and name do not say it. */
+type Address = Partial<Pick<DroppedObject, 'sub' | 'names' | 'args'>>
+
 interface Command {
   readonly session: Backend
   readonly editor: Editor
@@ -212,7 +215,7 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
     schema: string | null,
     name: string | null,
     identity: string,
-    sub = 0,
+    { sub = 0, names = [schema, name].filter((part) => part !== null), args = [] }: Address = {},
   ) => {
     const reason = reasons.get(ddl)?.get(`${classOid} ${object} ${sub}`)
     const isOriginal = reason?.original === true
@@ -228,6 +231,8 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
       schema,
       name,
       identity,
+      names,
+      args,
     })
   }
   // What belongs to an object is taken away before it.
@@ -252,12 +257,15 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
         ? (fates.find((fate) => fate.kind === 'type' && fate.oid === element)?.old as TypeRow)
         : undefined
       const shown = `${quoteIdentifier(schema)}.${quoteIdentifier(of?.name ?? name)}${isArray ? '[]' : ''}`
-      add(CLASS.type, object, 'type', schema, name, shown)
+      add(CLASS.type, object, 'type', schema, name, shown, { names: [shown] })
     } else if (kind === 'function') {
       const fn = old as FunctionRow
       const signature = `${quoteQualified(realSchemaOf(fn.namespace), fn.name)}(${fn.argTypes.map(typeOf).join(',')})`
       const type = fn.kind === 'p' ? 'procedure' : fn.kind === 'a' ? 'aggregate' : 'function'
-      add(CLASS.function, object, type, schemaOf(fn.namespace), null, signature)
+      add(CLASS.function, object, type, schemaOf(fn.namespace), null, signature, {
+        names: [realSchemaOf(fn.namespace), fn.name],
+        args: fn.argTypes.map(typeOf),
+      })
     } else if (kind === 'namespace') {
       const { name } = old as NamespaceRow
       add(CLASS.namespace, object, 'schema', null, name, quoteIdentifier(name))
@@ -270,12 +278,18 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
       add(CLASS.collation, object, 'collation', schema, name, `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`)
     } else if (kind === 'cast') {
       const { source, target } = old as CastRow
-      add(CLASS.cast, object, 'cast', null, null, `(${typeOf(source)} AS ${typeOf(target)})`)
+      add(CLASS.cast, object, 'cast', null, null, `(${typeOf(source)} AS ${typeOf(target)})`, {
+        names: [typeOf(source)],
+        args: [typeOf(target)],
+      })
     } else if (kind === 'operator') {
       const { name, namespace, left, right } = old as OperatorRow
       const schema = schemaOf(namespace)
       const operands = `${left === 0 ? 'NONE' : typeOf(left)},${typeOf(right)}`
-      add(CLASS.operator, object, 'operator', schema, null, `${quoteIdentifier(schema)}.${name}(${operands})`)
+      add(CLASS.operator, object, 'operator', schema, null, `${quoteIdentifier(schema)}.${name}(${operands})`, {
+        names: [schema, name],
+        args: [left, right].filter((type) => type !== 0).map(typeOf),
+      })
     } else if (Object.hasOwn(NAMED, kind)) {
       const { name, namespace } = old as NamedObject
       const schema = namespace === 0 ? null : schemaOf(namespace)
@@ -306,21 +320,16 @@ function addParts(
     schema: string | null,
     name: null,
     identity: string,
-    sub?: number,
+    address: Address,
   ) => void,
 ): void {
   if (row !== undefined)
     for (const column of old.columns)
       if (!column.dropped && row.columns[column.number - 1]?.dropped === true)
-        add(
-          CLASS.relation,
-          old.oid,
-          'table column',
-          schema,
-          null,
-          `${whole}.${quoteIdentifier(column.name)}`,
-          column.number,
-        )
+        add(CLASS.relation, old.oid, 'table column', schema, null, `${whole}.${quoteIdentifier(column.name)}`, {
+          sub: column.number,
+          names: [schema, old.name, column.name],
+        })
   for (const constraint of old.constraints)
     if (row?.constraints.some((each) => each.oid === constraint.oid) !== true)
       add(
@@ -330,6 +339,7 @@ function addParts(
         schema,
         null,
         `${quoteIdentifier(constraint.name)} on ${whole}`,
+        { names: [schema, old.name, constraint.name] },
       )
   for (const word of ['TRIGGER', 'RULE', 'POLICY'] as const) {
     const { list, classOid } = PARTS[word]
@@ -342,6 +352,7 @@ function addParts(
           word === 'RULE' ? null : schema,
           null,
           `${quoteIdentifier(part.name)} on ${whole}`,
+          { names: [schema, old.name, part.name] },
         )
   }
 }

@@ -16,6 +16,7 @@ import { type Ddl, describe } from '../context.ts'
 const NO_MEMBERS = /^OBJECT_(DATABASE|EXTENSION|INDEX|PUBLICATION|ROLE|STATISTIC_EXT|SUBSCRIPTION|TABLESPACE)$/
 const ADD = 1
 
+type Editing = Pick<Ddl, 'editor'>
 type Members = NonNullable<ExtensionRow['members']>
 
 /** An extension whose scripts are running. What they make is its own at once, and is written into its row at their end. */
@@ -28,35 +29,43 @@ interface Gathering {
 }
 const gatherings = new WeakMap<Ddl['editor'], Gathering>()
 
-const rowOf = ({ editor }: Ddl, oid: Oid): ExtensionRow => [...editor.extensions()].find((each) => each.oid === oid)!
+const rowOf = ({ editor }: Editing, oid: Oid): ExtensionRow =>
+  [...editor.extensions()].find((each) => each.oid === oid)!
 
 /** What `work` makes becomes the extension's. */
 export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promise<void>): Promise<void> {
-  const { editor } = ddl
+  const { editor, session } = ddl
   const outer = gatherings.get(editor)
+  session.runningExtension = extension
   gatherings.set(editor, { extension, mark: editor.mark(), released: new Set() })
   try {
     await work()
     const row = rowOf(ddl, extension)
-    editor.put('extension', { ...row, members: [...(row.members ?? []), ...gathered(ddl, extension)] })
+    const gone = goneIn(editor.changes)
+    const kept = (row.members ?? []).filter(({ object }) => !gone.has(object))
+    editor.put('extension', { ...row, members: [...kept, ...gathered(ddl, extension)] })
   } finally {
+    session.runningExtension = outer?.extension
     if (outer === undefined) gatherings.delete(editor)
     else gatherings.set(editor, outer)
   }
 }
 
+const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
+  new Set(changes.filter(({ kind, row }) => kind in CLASSES && row === undefined).map(({ oid }) => oid))
+
 /** `only`: of this object alone. */
-function gathered(ddl: Ddl, extension: Oid, only?: Oid): Members {
+function gathered(ddl: Editing, extension: Oid, only?: Oid): Members {
   const gathering = gatherings.get(ddl.editor)
   if (gathering?.extension !== extension) return []
   const changes = ddl.editor.changes.slice(gathering.mark).filter(({ oid }) => only === undefined || oid === only)
-  const gone = new Set(changes.filter(({ kind, row }) => kind in CLASSES && row === undefined).map(({ oid }) => oid))
+  const gone = goneIn(changes)
   return changes
     .filter(({ oid }) => !gone.has(oid) && !gathering.released.has(oid))
     .flatMap((change) => memberOf(ddl, change))
 }
 
-export const isMember = (ddl: Ddl, extension: Oid, classOid: Oid, object: Oid): boolean =>
+export const isMember = (ddl: Editing, extension: Oid, classOid: Oid, object: Oid): boolean =>
   holds(ddl, rowOf(ddl, extension), classOid, object)
 
 export async function changeMembers(ddl: Ddl, { oid }: ExtensionRow, node: AlterExtensionContentsStmt): Promise<void> {
@@ -79,14 +88,15 @@ export async function changeMembers(ddl: Ddl, { oid }: ExtensionRow, node: Alter
   if (node.action !== ADD) gatherings.get(ddl.editor)?.released.add(object)
   const others = members.filter((each) => each.classOid !== classOid || each.object !== object)
   const next = node.action === ADD ? [...others, { classOid, object }] : others
-  ddl.editor.put('extension', next.length === 0 ? extension : { ...extension, members: next })
+  const dumped = extension.dumped?.filter(({ relation }) => relation !== object)
+  ddl.editor.put('extension', { ...extension, ...(next.length > 0 && { members: next }), ...(dumped && { dumped }) })
   const fn = classOid === CLASS.function ? ddl.editor.function(object) : undefined
   if (fn?.extension === undefined) return
   const { extension: _, ...free } = fn
   ddl.editor.put('function', free)
 }
 
-const holds = (ddl: Ddl, extension: ExtensionRow, classOid: Oid, object: Oid): boolean =>
+const holds = (ddl: Editing, extension: ExtensionRow, classOid: Oid, object: Oid): boolean =>
   [...(extension.members ?? []), ...gathered(ddl, extension.oid, object)].some(
     (each) => each.classOid === classOid && each.object === object,
   ) ||
@@ -101,12 +111,17 @@ const CLASSES: Partial<Record<Change['kind'], (typeof CLASS)[keyof typeof CLASS]
   cast: CLASS.cast,
   collation: CLASS.collation,
   namespace: CLASS.namespace,
+  'event-trigger': CLASS.eventTrigger,
+  'search-configuration': CLASS.tsConfig,
+  'search-dictionary': CLASS.tsDict,
+  'foreign-data-wrapper': CLASS.wrapper,
+  'foreign-server': CLASS.server,
 }
 
 /** What stands by itself: neither an index, nor the type of a table's rows. */
-function memberOf({ editor }: Ddl, { kind, oid, old, row }: Change): Members {
+function memberOf({ editor }: Editing, { kind, oid, old, row }: Change): Members {
   const classOid = CLASSES[kind]
-  if (classOid === undefined || old !== undefined || row === undefined) return []
+  if (classOid === undefined || old !== undefined || row === undefined || oid < FIRST_USER_OID) return []
   if ('isArray' in row && (row.isArray || (row.relation !== 0 && editor.relation(row.relation)?.kind !== 'c')))
     return []
   if ('persistence' in row && ['i', 't', 'c'].includes(row.kind)) return []

@@ -9,20 +9,25 @@ import { parseQuery } from '../../parser/parser.ts'
 import { silentSink } from '../../routines/silent-sink.ts'
 import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
-import { type Ddl, describe } from '../context.ts'
+import { PG_CATALOG } from '../../types/oids.ts'
+import { type Ddl, describe, roleOf } from '../context.ts'
 import { gatherMembers, isMember } from './extension-members.ts'
 
 export async function runScripts(
   ddl: Ddl,
   extension: Oid,
-  { name, isRelocatable }: ExtensionFiles,
+  { name, isRelocatable, requires }: ExtensionFiles,
   schema: string,
   scripts: readonly string[],
 ): Promise<void> {
   const { session, editor } = ddl
+  const homes = requires.flatMap((required) => {
+    const row = [...editor.extensions()].find((each) => each.name === required)
+    return row === undefined || row.namespace === PG_CATALOG ? [] : [editor.namespace(row.namespace)!.name]
+  })
   const leave = session.settings.enter(
     new Map([
-      ['search_path', `${quoteIdentifier(schema)}, pg_temp`],
+      ['search_path', [schema, ...homes, 'pg_temp'].map((each) => quoteIdentifier(each)).join(', ')],
       ['client_min_messages', 'warning'],
       ['check_function_bodies', 'off'],
     ]),
@@ -31,7 +36,8 @@ export async function runScripts(
     for (const script of scripts) {
       const source = script
         .replaceAll(/^\\.*$/gm, '')
-        .replaceAll('@extschema@', isRelocatable ? '$&' : quoteIdentifier(schema))
+        .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
+        .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
         .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
       for (const { node, text } of await parseQuery(source)) {
         const before = editor.mark()
@@ -45,6 +51,12 @@ export async function runScripts(
   } finally {
     leave(true)
   }
+}
+
+/** A script may have the name inside of any kind of quotes. */
+function pasted(name: string, what: string): string {
+  if (/["$'\\]/.test(name)) throw sqlError('22P02', `invalid character in ${what}: must not contain any of ""$'\\"`)
+  return quoteIdentifier(name)
 }
 
 const isReplacing = (node: Node): boolean =>

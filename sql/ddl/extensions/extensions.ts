@@ -18,6 +18,7 @@ import {
 } from '../../catalog/extensions/extension-files.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { FUNCTION_EXTENSIONS } from '../../types/extension/extensions.ts'
+import { install } from '../../types/function.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
 import { setComment } from '../comment.ts'
 import {
@@ -34,6 +35,8 @@ import {
   roleOf,
 } from '../context.ts'
 import { createPostgresWrapper } from '../foreign/foreign-servers.ts'
+import { makeSchema } from '../schemas.ts'
+import { DUMPED_TABLE_FUNCTIONS } from './dumped-tables.ts'
 import { changeMembers } from './extension-members.ts'
 import { runScripts } from './extension-scripts.ts'
 
@@ -41,6 +44,7 @@ const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural
 const UNTRUSTED: ReadonlySet<string> = new Set(['postgres_fdw', 'dblink', 'bloom'])
 
 export function registerExtensions(): void {
+  install(DUMPED_TABLE_FUNCTIONS)
   defineDdl('CreateExtensionStmt', 'CREATE EXTENSION', async (ddl, node) => {
     const name = node.extname!
     if (extensionNamed(ddl, name) !== undefined) {
@@ -115,7 +119,9 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
       detail: 'Its functions are in a library, which this server cannot load.',
     })
   const requires = await createRequired(ddl, available.requires ?? [], options, cascade)
-  const namespace = homeFor(ddl, name, options.get('schema'), files?.schema)
+  const fixed = files?.schema
+  if (fixed !== undefined && ddl.editor.namespaceByName(fixed) === undefined) await makeSchema(ddl, fixed, roleOf(ddl))
+  const namespace = homeFor(ddl, name, (cascade ? fixed : undefined) ?? options.get('schema'), fixed)
   const row: ExtensionRow = {
     oid: ddl.editor.nextOid(),
     name,
@@ -123,6 +129,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
     namespace: namespace.oid,
     version,
     ...(requires.length > 0 ? { requires } : {}),
+    ...(files?.isRelocatable === false && { isFixed: true }),
   }
   ddl.editor.put('extension', row)
   setComment(ddl, CLASS.extension, row.oid, 0, available.comment)
@@ -179,8 +186,8 @@ async function update(ddl: Ddl, row: ExtensionRow, wanted: string | undefined): 
       `extension "${row.name}" has no update path from version "${row.version}" to version "${version}"`,
     )
   const scripts = scriptsTo(files, row.version, version)
+  ddl.editor.put('extension', { ...row, version })
   await runScripts(ddl, row.oid, files, ddl.editor.namespace(row.namespace)!.name, scripts)
-  ddl.editor.put('extension', { ...requireExtension(ddl, row.name), version })
 }
 
 /** ALTER EXTENSION … SET SCHEMA: what is built in is seen where the extension is. */
@@ -188,7 +195,7 @@ export function moveExtension(ddl: Ddl, name: string, schema: string): void {
   const row = requireExtension(ddl, name)
   requireOwner(ddl, row.owner, 'extension', name)
   const target = requireSchema(ddl, schema)
-  if (name === PLPGSQL.name) throw sqlError('0A000', `extension "${name}" does not support SET SCHEMA`)
+  if (name === PLPGSQL.name || row.isFixed) throw sqlError('0A000', `extension "${name}" does not support SET SCHEMA`)
   if (row.members !== undefined) throw notSupported(`ALTER EXTENSION ${name} SET SCHEMA`)
   ddl.editor.put('extension', { ...row, namespace: target.oid })
   for (const each of ddl.editor.ownAll('function'))

@@ -26,9 +26,10 @@ const ownTemporary = (name: Value): Value =>
   typeof name === 'string' ? name.replace(/^pg_temp_\d+(?=$|\.)/, 'pg_temp') : name
 
 function* commands(session: Backend): Iterable<readonly Value[]> {
+  const isInExtension = session.runningExtension !== undefined
   for (const each of eventOf(session, 'end', 'pg_event_trigger_ddl_commands', 'an').commands) {
     if (each.type !== undefined) {
-      yield [null, null, null, each.tag, each.type, null, null, false, null]
+      yield [null, null, null, each.tag, each.type, null, null, isInExtension, null]
       continue
     }
     const [type, schema, , identity] = identified(session, each.classOid, each.object, each.sub)
@@ -40,7 +41,7 @@ function* commands(session: Backend): Iterable<readonly Value[]> {
       type!,
       ownTemporary(schema!),
       ownTemporary(identity!),
-      false,
+      isInExtension,
       null,
     ]
   }
@@ -59,8 +60,8 @@ function* dropped(session: Backend): Iterable<readonly Value[]> {
       each.schema,
       each.name,
       each.identity,
-      ArrayValue.of([each.schema, each.name].filter((name) => name !== null)),
-      ArrayValue.of([]),
+      ArrayValue.of([...each.names]),
+      ArrayValue.of([...each.args]),
     ]
 }
 

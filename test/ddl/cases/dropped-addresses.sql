@@ -1,0 +1,16 @@
+CREATE FUNCTION tell() RETURNS event_trigger LANGUAGE plpgsql AS $$DECLARE r record; BEGIN FOR r IN SELECT object_type, address_names, address_args FROM pg_event_trigger_dropped_objects() WHERE original LOOP RAISE NOTICE '%', r; END LOOP; END$$;
+CREATE TABLE "T" (a int CONSTRAINT positive CHECK (a > 0), "B" int);
+CREATE POLICY p ON "T";
+CREATE TYPE "Mood" AS ENUM ();
+CREATE FUNCTION f("Mood", text) RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE OPERATOR ### (LEFTARG = "Mood", RIGHTARG = text, FUNCTION = f);
+CREATE CAST ("Mood" AS int) WITH INOUT;
+CREATE EVENT TRIGGER tell ON sql_drop EXECUTE FUNCTION tell();
+ALTER TABLE "T" DROP "B";
+ALTER TABLE "T" DROP CONSTRAINT positive;
+DROP POLICY p ON "T";
+DROP TABLE "T";
+DROP CAST ("Mood" AS int);
+DROP OPERATOR ### ("Mood", text);
+DROP FUNCTION f;
+DROP TYPE "Mood";
