@@ -36,6 +36,7 @@ export const RULES = [
   'remember-subqueries', // a subquery runs once for each value that it reads of the row (level.ts)
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)
+  'move-left-joins', // before or behind the inner joins and semijoins, where a long plan gains much by it (outer-order.ts)
   'null-test-to-antijoin', // LEFT JOIN b … WHERE b.id IS NULL (join.ts)
   'join-equal-columns', // a.x = b.x AND b.x = c.x: a may be joined with c first (equal-columns.ts)
   'keys-into-joins', // an outer join, or the joins on its padded side, are run for each of a few rows (join-pair.ts)

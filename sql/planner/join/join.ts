@@ -77,9 +77,10 @@ function joinWithSemis(
   pooled: readonly Expression[],
   inners: readonly SemiInner[],
 ): Path[] {
+  const last = joinPool(c, members, pooled, inners)
   const after = [
-    ...joinPool(c, members, pooled, inners),
-    ...linkedBySemis(c, members, pooled, inners, (...pool) => joinPool(c, ...pool)),
+    ...last,
+    ...linkedBySemis(c, members, pooled, inners, cheapest(last), (...pool) => joinPool(c, ...pool)),
   ]
   const early = semisFirst(c, members, inners)
   return early === undefined ? after : [...after, ...joinPool(c, early.members, pooled, early.rest)]
@@ -183,7 +184,7 @@ function lateralNeeds(relation: Relation, self: number): ReadonlySet<number> {
 }
 
 /** What an item reads of relations that are not inside it: laterally, or in the conditions of its joins. */
-function needsOf(
+export function needsOf(
   c: JoinContext,
   item: FromItem,
   inside: ReadonlySet<number>,

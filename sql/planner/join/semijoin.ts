@@ -132,21 +132,25 @@ function only(path: Path, relations: ReadonlySet<number>): Path {
   return { ...projected(path, entries), relations }
 }
 
+/** Of making a million pairs. */
+const MANY_PAIRS_COST = 10_000
+
 /**
  * Where only a subquery connects two members, its different keys become a member between them: else all pairs would be made first.
- * `join` plans a pool.
+ * So too where the `plain` way is very long, as when members share only their tenant. `join` plans a pool.
  */
 export function linkedBySemis(
   c: JoinContext,
   members: readonly Member[],
   pooled: readonly Expression[],
   semis: readonly SemiInner[],
+  plain: Path,
   join: (members: readonly Member[], conditions: readonly Expression[], rest: readonly SemiInner[]) => Path[],
 ): Path[] {
   const { catalog, applies } = c.level.shared
   if (semis.length === 0 || members.length < 2 || !applies('semijoin-first')) return []
   const all = new Set(members.flatMap(({ relations }) => [...relations]))
-  const groups = connectedGroups(c, members, pooled)
+  const groups = connectedGroups(c, members, costOf(plain) < MANY_PAIRS_COST ? pooled : [])
   const links = semis.flatMap((semi) => {
     const isLink = groups.filter((group) => semi.between.some((e) => reads(e, group))).length > 1
     const keys = isLink && isRepeatable(catalog, [semi.between, pooled]) ? differentKeys(c, semi, all) : undefined

@@ -17,6 +17,7 @@ import { aheadOfGuards, callsVolatile, guardsFirst, isVolatile, withoutNullAlter
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
+import { planInBestOrder } from '../join/outer-order.ts'
 import { splitByPartition } from '../join/partition-wise.ts'
 import { partsOf } from '../join/semijoin.ts'
 import { withoutUnusedJoins } from '../join/unused-joins.ts'
@@ -148,7 +149,7 @@ export function planRows(
   const context = { ...contextOf(query), firstBy }
   if (split.some((e) => e.kind === 'const'))
     return { query, context: contextOf(query), paths: [nothing(level, query, used)] }
-  const paths = planFrom(context, query.from, split, semis)
+  const paths = planInBestOrder(context, query.from, split, semis)
   const byPartition = semis.length > 0 ? undefined : splitByPartition(level, query, split)
   const streamed = (): Path[] => planFrom({ ...context, prefers: () => true }, query.from, split, semis)
   if (byPartition === undefined) return { query, context, paths, streamed }
