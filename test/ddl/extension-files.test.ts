@@ -13,7 +13,7 @@ afterAll(() => rmSync(share, { recursive: true }))
 const FILES = {
   'shop.control': "comment = 'goods'\ndefault_version = '1.1'\nrequires = 'money_words, hstore'\nrelocatable = true\n",
   'shop--1.0.sql':
-    '\\echo Use "CREATE EXTENSION shop" to load this file. \\quit\nCREATE TABLE goods (id serial PRIMARY KEY, name text);\nCREATE FUNCTION price(int) RETURNS int LANGUAGE sql AS $$ SELECT $1 * 2 $$;\nINSERT INTO goods (name) VALUES (\'tea\');\n',
+    '\\echo Use "CREATE EXTENSION shop" to load this file. \\quit\nCREATE TABLE goods (id serial PRIMARY KEY, name text);\nCREATE FUNCTION price(int) RETURNS int LANGUAGE sql AS $$ SELECT $1 * 2 $$;\nINSERT INTO goods (name) VALUES (substr(E\'\n\\ttea\', 3));\n',
   'shop--1.0--1.1.sql': "CREATE TYPE size AS ENUM ('small', 'large');\nCREATE VIEW names AS SELECT name FROM goods;\n",
   'money_words.control': "default_version = '1' # the only one\n",
   'money_words--1.sql':

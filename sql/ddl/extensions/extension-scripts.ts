@@ -13,6 +13,9 @@ import { PG_CATALOG } from '../../types/oids.ts'
 import { type Ddl, describe, roleOf } from '../context.ts'
 import { gatherMembers, isMember } from './extension-members.ts'
 
+/** Other lines that begin with a backslash are inside of strings. */
+const FOR_PSQL = /^\\(echo|(quit|p?set|unset)\b).*$/gm
+
 export async function runScripts(
   ddl: Ddl,
   extension: Oid,
@@ -35,7 +38,7 @@ export async function runScripts(
   const run = async (): Promise<void> => {
     for (const script of scripts) {
       const source = script
-        .replaceAll(/^\\.*$/gm, '')
+        .replaceAll(FOR_PSQL, '')
         .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
         .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
         .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
