@@ -119,15 +119,13 @@ export function createEstimator(
     const oid = tableOf(e, relations)!
     return catalog.statistics(oid)?.rows || rowsOf(oid)
   }
-  /** Each partition's scan asks for the whole. */
-  const wholes = new Map<Oid, number>()
-  const rowsOf = (table: Oid): number => {
+  /** Each condition of each join order asks again. */
+  const counted = new Map<Oid, number>()
+  const rowsOf = (table: Oid): number => counted.get(table) ?? counted.set(table, count(table)).get(table)!
+  const count = (table: Oid): number => {
     const row = catalog.relation(table)
-    if (row?.partitioning !== undefined) {
-      if (!wholes.has(table))
-        wholes.set(table, catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), 0) || 1)
-      return wholes.get(table)!
-    }
+    if (row?.partitioning !== undefined)
+      return catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), 0) || 1
     const isNew = row !== undefined && row.storageId !== 0 && catalog.statistics(table) === undefined
     return Math.max(isNew ? rowsWhenNew(catalog, row) : 1, sizes.rows(table))
   }

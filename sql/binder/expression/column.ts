@@ -44,7 +44,10 @@ function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expressio
   }
   let column: Expression
   try {
-    column = findColumnReference(b, scope, node)
+    // Most names in a function's body are variables: making an error for each takes a twentieth of the planning.
+    let variable: Expression | undefined
+    column = findColumnReference(b, scope, node, () => (variable = variables.find(names, false)))
+    if (variable !== undefined) return variable
   } catch (error) {
     if (!(error instanceof SqlError) || !NO_COLUMN.has(error.code)) throw error
     const variable = variables.find(names, true)
@@ -59,7 +62,12 @@ function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expressio
 }
 const NO_COLUMN: ReadonlySet<string> = new Set(['42703', '42P01'])
 
-function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Expression {
+function findColumnReference(
+  b: BindContext,
+  scope: Scope,
+  node: ColumnRef,
+  otherwise?: () => Expression | undefined,
+): Expression {
   const fields = node.fields ?? []
   if (fields.length > 1 && 'A_Star' in fields.at(-1)!) {
     // t.* outside of a list of targets is the row itself.
@@ -80,7 +88,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       if (item !== undefined) return wholeRow(item.item, item.level)
       const system = systemColumn(b, scope, undefined, name, node.location)
       if (system !== undefined) return system
-      const parameter = routineParameter(b, undefined, name)
+      const parameter = routineParameter(b, undefined, name) ?? otherwise?.()
       if (parameter !== undefined) return parameter
       throw missingColumn(b, scope, undefined, name, node.location)
     }
@@ -95,7 +103,7 @@ function findColumnReference(b: BindContext, scope: Scope, node: ColumnRef): Exp
       }
       const found = findItem(b, scope, schema, alias, node.location)
       if (found === undefined) {
-        const parameter = parameterOf(b, schema, alias, name, node.location)
+        const parameter = parameterOf(b, schema, alias, name, node.location) ?? otherwise?.()
         if (parameter !== undefined) return parameter
         // column.field without parentheses is not SQL; a missing alias is.
         throw missingItem(b, scope, [alias], node.location)
