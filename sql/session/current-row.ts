@@ -91,6 +91,7 @@ export function currentRow(portals: Portals, name: string, table: Oid, catalog: 
   if (portal === undefined) throw sqlError('34000', `cursor "${name}" does not exist`)
   const { cursor, prepared } = portal
   if (prepared !== undefined && prepared.query.command !== 'select') throw refuse('is not a SELECT query')
+  if (prepared === undefined) throw refuse('is not a SELECT query')
   if (cursor?.held === true) throw refuse('is held from a previous transaction')
   const keys = cursor?.keys ?? []
   const matching = keys.filter((key) =>

@@ -6,7 +6,8 @@ import type { FetchStmt, Node } from '@pgsql/types'
 import type { Portals } from '../../session/portal.ts'
 import { selectInto } from '../../session/select-into.ts'
 import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
-import { closeCursor, nextAtHand } from '../../session/utilities/cursors.ts'
+import { closeCursor, declareOverRows, nextAtHand } from '../../session/utilities/cursors.ts'
+import { utilityFor } from '../../session/utility.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
@@ -26,6 +27,7 @@ import {
 } from './queries.ts'
 import { compileUsing, textToRun } from './rows.ts'
 import type { Scope, Variable } from './scope.ts'
+import { columnsOfFields, SHOWING } from './source.ts'
 import { compileTaking, loopTargets, mayCommit, OpenRows, openRows } from './taking.ts'
 import { contextIn } from './texts.ts'
 import type { CursorArguments, FetchDirection, Fragment, Statement } from './tree.ts'
@@ -158,6 +160,12 @@ function* open(
   if (given !== null && portals.has(given)) throw sqlError('42P03', `cursor "${given}" already in use`)
   if (given === null && variable.constant) throw sqlError('22005', `variable "${variable.name}" is declared CONSTANT`)
   const name = given ?? freeName(portals)
+  if (SHOWING.has(inner.tag) && utilityFor(inner.tag)?.fields?.(frame.session, inner) !== undefined) {
+    const shown = yield* utilityRows(frame, { utility: inner, fragment: undefined }, parameters)
+    declareOverRows(frame.session, name, inner, shown, scroll === true)
+    frame.values[variable.slot] = name
+    return next
+  }
   const givesRows = inner.tag === 'SelectStmt' || (inner.isQuery && 'returningClause' in Object.values(inner.node)[0]!)
   if (!givesRows) throw sqlError('42P11', `cannot open ${commandOf(inner.tag)} query as cursor`)
   const planned = ready?.(frame)
@@ -233,7 +241,8 @@ function* fetch(
     count = Number(tag.slice(tag.indexOf(' ') + 1))
   }
   if (targets !== undefined) {
-    const columns: Columns = columnsOf(portal.prepared!)
+    const columns: Columns =
+      portal.prepared === undefined ? columnsOfFields(portal.fields ?? []) : columnsOf(portal.prepared)
     assignRow(frame, targets, row, columns)
   }
   frame.rowCount = count

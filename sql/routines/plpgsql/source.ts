@@ -19,7 +19,7 @@ export interface Source {
 }
 
 /** Statements that are no queries, and have rows (PostgreSQL's UtilityReturnsTuples). */
-const SHOWING: ReadonlySet<string> = new Set([
+export const SHOWING: ReadonlySet<string> = new Set([
   'CallStmt',
   'ExecuteStmt',
   'ExplainStmt',

@@ -222,6 +222,26 @@ function declare(
   return opened()
 }
 
+/** For PL/pgSQL's OPEN of what is no query, and has run already: EXECUTE, EXPLAIN, SHOW. */
+export function declareOverRows(
+  session: Backend,
+  name: string,
+  statement: Statement,
+  { fields, rows }: { readonly fields: readonly Field[]; readonly rows: readonly Row[] },
+  scroll: boolean,
+): void {
+  const store = newStore(session)
+  for (let from = 0; from < rows.length; from += PIECE) store.add(rows.slice(from, from + PIECE) as MutableRow[])
+  const cursor = {
+    ...newCursor(statement, nextSequence(session)),
+    scroll,
+    rows: store,
+    count: rows.length,
+    complete: true,
+  }
+  session.portals.set(name, { ...newPortal(name, statement, [], [], undefined), fields, done: true, cursor })
+}
+
 /** An error of what the rows hold: DECLARE, which gives none of them, does not fail for it. */
 const isOfData = (error: unknown): error is SqlError => error instanceof SqlError && /^(2|P0)/.test(error.code)
 
