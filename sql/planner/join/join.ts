@@ -57,19 +57,23 @@ export function planFrom(
   return joinWithSemis(c, members, pooled, inners)
 }
 
+/** For the few rows that an outer row looks up or that LIMIT takes, its subqueries stay conditions: those are hashed only once. */
 function inPlace(c: JoinContext, { place, ...item }: FromItem & { kind: 'join' }, semis: readonly SemiJoin[]): Member {
-  const relations = relationsOf(item)
+  const members: Member[] = []
+  const asking = flattenAll(c, [item], members, [])
+  const member = members[0]!
   const paths: Member['paths'] = (conditions, available, slotOf) => {
-    const members: Member[] = []
-    const pooled = flattenAll(c, [item], members, conditions)
-    const own = pooled.filter((e) => within(e, relations))
-    const inners = semis.filter((semi) => semi.place === place).map((semi) => semiInner(c, semi, own))
-    return own.length === pooled.length
-      ? joinWithSemis(c, members, pooled, inners)
-      : joinPool(c, members, pooled, inners, available, slotOf)
+    const asked = () => member.paths(inOrderOfWork(conditions, asking), available, slotOf)
+    if (conditions.some((e) => !within(e, member.relations) || some(e, isOfOuterQuery))) return asked()
+    const whole = { ...c, prefers: () => false }
+    const inners = semis.filter((semi) => semi.place === place).map((semi) => semiInner(whole, semi, conditions))
+    const ordered = c.prefers === undefined ? [] : asked().filter((path) => isKept(c, path))
+    return [...joinWithSemis(whole, members, conditions, inners), ...ordered]
   }
-  return { relations, needs: NONE, lookups: 'costly', paths: remembering(paths) }
+  return { ...member, paths: remembering(paths) }
 }
+
+const isOfOuterQuery = (e: Expression): boolean => e.kind === 'outer' || (e.kind === 'var' && e.level > 0)
 
 function joinWithSemis(
   c: JoinContext,

@@ -11,8 +11,8 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { comparison } from '../../plan/calls.ts'
 import { CONFLICT, collationPart, commonCollation, standingFor, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { filtered, joinOf } from '../../plan/joins.ts'
-import { EMPTY_QUERY, type FromItem, type Query, type Relation, type Target } from '../../plan/query.ts'
+import { filtered, type Join, joinOf } from '../../plan/joins.ts'
+import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
 import {
   forEachChild,
   mapChildren,
@@ -38,7 +38,6 @@ import {
 import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
-import { relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { hasIndexOn, type Pays } from './hash-or-probe.ts'
 import { withCtesInlined } from './inline-ctes.ts'
@@ -467,7 +466,21 @@ export function pullUpSublinks(
     return conditions
   }
   const semis: SemiJoin[] = []
-  /** `isInPlace`: they are joined to their item alone, before an outer join or the table that is changed meets its rows. */
+  /** A condition about one relation moves down to it, so that the joins around it may still come in any order. */
+  const placed = (item: Join, given: readonly Expression[], semis: SemiJoin[]): Join => {
+    const on: Expression[] = []
+    let tree = item
+    for (const e of given) {
+      const [place = NO_RELATION, other] = relationsIn(e)
+      const mayGoDown = other === undefined && place !== query.modify?.relation && keeps(item, place)
+      const found: SemiJoin[] = []
+      on.push(...sort([e], found, () => mayGoDown && depthOf(e) <= NESTED_DEPTH_MAX))
+      if (found.length > 0) tree = withCondition(tree, place, e)
+      semis.push(...found.map((semi) => ({ ...semi, place })))
+    }
+    return { ...tree, on: conjunction(on) }
+  }
+  /** `isInPlace`: they are joined to one relation, before an outer join or the table that is changed meets its rows. */
   const fromJoins = (item: FromItem, isInPlace: boolean): FromItem => {
     if (item.kind === 'relation' || item.security === true) return item
     if (item.type === 'left' || item.type === 'right') return { ...item, [item.type]: fromJoins(item[item.type], true) }
@@ -475,17 +488,16 @@ export function pullUpSublinks(
     const joined = { ...item, left: fromJoins(item.left, isInPlace), right: fromJoins(item.right, isInPlace) }
     if (item.on === undefined || !some(item.on, (node) => node.kind === 'subquery')) return joined
     const given = conjuncts(level.shared.fold(item.on))
-    if (callsVolatile(level, given) || (isInPlace && !standsAlone(query, item))) return joined
+    if (callsVolatile(level, given)) return joined
     const [before, found] = [current, [] as SemiJoin[]]
-    const on = sort(given, found)
+    const rest = isInPlace ? placed(joined, given, found) : { ...joined, on: conjunction(sort(given, found)) }
     // A subquery that stays would run for the rows that these have left out so far.
-    if (found.length === 0 || on.some(runsForEachRow)) {
+    if (found.length === 0 || conjuncts(rest.on).some(runsForEachRow)) {
       current = before
       return joined
     }
-    const place = isInPlace && { place: semis.length }
-    semis.push(...found.map((semi) => ({ ...semi, ...place })))
-    return { ...joined, on: conjunction(on), ...place }
+    semis.push(...found)
+    return rest
   }
   const from =
     mayFilterLater(level, query) && applies('sublinks-in-joins')
@@ -495,11 +507,19 @@ export function pullUpSublinks(
   return { query: { ...current, from }, conditions, semis }
 }
 
-/** Its conditions read no relation beside it, and need not be asked again of a row that has changed (recheck.ts). */
-function standsAlone({ modify }: Query, item: FromItem): boolean {
-  const inside = relationsUnder(item)
-  if (modify !== undefined && inside.includes(modify.relation)) return false
-  return conditionsIn(item).every((e) => [...relationsIn(e)].every((relation) => inside.includes(relation)))
+/** The relation is in it, and no outer join pads it. */
+function keeps(item: FromItem, relation: number): boolean {
+  if (item.kind === 'relation') return relation !== NO_RELATION && item.relation === relation
+  if (item.type === 'inner') return keeps(item.left, relation) || keeps(item.right, relation)
+  return item.type !== 'full' && keeps(item[item.type], relation)
+}
+
+/** With `e` right above a relation that it keeps, and above that one's policies. */
+function withCondition(item: FromItem, place: number, e: Expression): Join {
+  if (item.kind === 'relation' || item.security === true) return { ...filtered(item, e), place }
+  if (item.place === place) return { ...item, on: conjunction([...conjuncts(item.on), e]) }
+  const side = keeps(item.left, place) ? 'left' : 'right'
+  return { ...item, [side]: withCondition(item[side], place, e) }
 }
 
 /** A nested one is planned twice, as a join and as a condition, and so is all inside it. */

@@ -170,3 +170,27 @@ test.each([
   expect(plan).toContain('Index Scan')
   expect(plan).not.toContain('Seq Scan')
 })
+
+const PRICED = 'total IN (SELECT price FROM line)'
+
+test.each([
+  `UPDATE customer c SET name = day FROM (SELECT * FROM orders WHERE ${PRICED}) o WHERE o.id = length(name) AND c.id < 3`,
+  `SELECT d.name FROM line l JOIN orders o ON l.price = o.total AND ${PRICED}
+    JOIN customer c ON o.id = length(name) AND l.orders = c.id LEFT JOIN customer d ON d.id = day WHERE c.id < 3`,
+])('a table with an IN of its own is still looked up in %s', async (statement) => {
+  expect(await database.ask(`EXPLAIN ${statement}`)).toContain('Index Cond: (id = length(c.name))')
+})
+
+test('the first page of a view hashes its IN', async () => {
+  const from = `(SELECT * FROM orders WHERE ${PRICED}) o LEFT JOIN customer c ON c.id = customer`
+  expect((await without('', `SELECT name FROM ${from} ORDER BY o.id LIMIT 2`)).plan).toContain('hashed SubPlan')
+})
+
+test('many joins with an IN each, below a left join, are planned in time', async () => {
+  const joins = Array.from(
+    { length: 24 },
+    (_, i) => `JOIN orders o${i + 1} ON o${i + 1}.id = o${i}.day AND o${i + 1}.${PRICED}`,
+  )
+  const query = `SELECT name FROM orders o0 ${joins.join(' ')} LEFT JOIN customer c ON c.id = o0.customer`
+  expect(await database.ask(`EXPLAIN ${query}`)).not.toContain('ERROR')
+})
