@@ -39,6 +39,7 @@ import { alikeKeys } from '../join/alike-keys.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
+import { columnsUsed } from '../scan/used.ts'
 import { hasIndexOn, type Pays } from './hash-or-probe.ts'
 import { withCtesInlined } from './inline-ctes.ts'
 
@@ -107,6 +108,7 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
   }
   for (const item of query.from) visit(item, false)
   let whole: ReadonlySet<number> | undefined
+  let used: ReadonlyMap<number, ReadonlySet<number>> | undefined
   for (const at of seen) {
     const relation = query.relations[at]!
     // A view's triggers want its rows as it gives them.
@@ -125,7 +127,7 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
       plain(target) ||
       (!locks &&
         level.shared.applies('compute-after-padding') &&
-        (mayComputeLate(level, inner, target.expression) || usesOf(query, at, i + 1).all === 0))
+        (mayComputeLate(level, inner, target.expression) || !(used ??= columnsUsed(query)).get(at)?.has(i + 1)))
     if (nullable.has(at) && !inner.targets.every(mayBePadded)) continue
     // Under grouping sets, what became equal to a key would be NULL with it.
     const isOnce = ({ expression }: Target, i: number): boolean =>
@@ -139,9 +141,11 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
 /** Above an outer join: it is NULL for a padded row, and a condition on it still comes after the subquery's own (`inOrderOfWork`). */
 function mayComputeLate({ shared: { catalog } }: Level, { where }: Query, e: Expression): boolean {
   const keepsNull = (node: Expression): boolean => {
-    if (node.kind === 'call') return catalog.function(node.function)?.strict === true
+    // A dear function would run for each pair of rows, not once for each of the subquery's.
+    const row = node.kind === 'call' ? catalog.function(node.function) : undefined
+    if (row !== undefined) return row.strict && row.cost <= 1
     if (node.kind === 'relabel' || node.kind === 'coerce-io') return catalog.baseType(node.type) === node.type
-    return node.kind === 'var' || node.kind === 'const' || node.kind === 'param'
+    return node.kind === 'var' || (node.kind === 'const' && node.value !== null) || node.kind === 'param'
   }
   const work = workOf(e)
   return (

@@ -194,3 +194,14 @@ test('many joins with an IN each, below a left join, are planned in time', async
   const query = `SELECT name FROM orders o0 ${joins.join(' ')} LEFT JOIN customer c ON c.id = o0.customer`
   expect(await database.ask(`EXPLAIN ${query}`)).not.toContain('ERROR')
 })
+
+test('a left-joined subquery parses its texts before the join, not for each pair', async () => {
+  const texts = "(SELECT to_tsvector('simple', name) AS words FROM customer) c"
+  const plan = await database.ask(`EXPLAIN SELECT id FROM orders LEFT JOIN ${texts} ON words @@ day::text::tsquery`)
+  expect(plan).toMatch(/Join Filter: \((c\.words|\(to_tsvector)/)
+})
+
+test('a column that is always NULL remains the key of a full join', async () => {
+  const join = 'FULL JOIN (SELECT id, id + NULL AS k FROM customer) d ON k = c.id AND c.id > d.id'
+  expect((await without('', `SELECT count(*) FROM customer c ${join}`)).rows).toContain('1000')
+})
