@@ -63,8 +63,10 @@ function inPlace(c: JoinContext, { place, ...item }: FromItem & { kind: 'join' }
   const asking = flattenAll(c, [item], members, [])
   const member = members[0]!
   const paths: Member['paths'] = (conditions, available, slotOf) => {
-    const asked = () => member.paths(inOrderOfWork(conditions, asking), available, slotOf)
-    if (conditions.some((e) => !within(e, member.relations) || some(e, isOfOuterQuery))) return asked()
+    const own = conditions.filter((e) => within(e, member.relations))
+    const joining = conditions.filter((e) => !own.includes(e))
+    const asked = () => member.paths([...own, ...asking, ...joining], available, slotOf)
+    if (joining.length > 0 || own.some((e) => some(e, isOfOuterQuery))) return asked()
     const whole = { ...c, prefers: () => false }
     const inners = semis.filter((semi) => semi.place === place).map((semi) => semiInner(whole, semi, conditions))
     const ordered = c.prefers === undefined ? [] : asked().filter((path) => isKept(c, path))

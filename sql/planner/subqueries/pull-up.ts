@@ -30,6 +30,7 @@ import {
   collectRelations,
   conjunction,
   conjuncts,
+  inOrderOfWork,
   isVolatile,
   relationsIn,
   runsForEachRow,
@@ -574,13 +575,16 @@ function toJoin(
   if (e.link.kind !== 'any' && !exists) return undefined
   const base = query.relations.length
   const moved = lowerOuter(shape, base)
-  const on = conjuncts(moved.where && level.shared.fold(moved.where))
+  const where = conjuncts(moved.where && level.shared.fold(moved.where))
   const isAcross = (each: Expression): boolean => [...relationsIn(each)].some((relation) => relation < base)
-  // The one subquery of a view inside may become a join in its turn. Several keep their order.
-  const [only, more] = [...on, ...moved.from.flatMap(conditionsIn)].filter((each) => isVolatile(level, each))
-  const isTaken = (each: Expression): boolean =>
-    isAcross(each) || (each === only && each.kind === 'subquery' && more === undefined)
-  const from = moved.from.map((item) => withoutConditions(item, isTaken, on))
+  // The one subquery of a view inside may become a join in its turn, and takes the conditions along that may guard it.
+  const [only, more] = [...where, ...moved.from.flatMap(conditionsIn)].filter((each) => isVolatile(level, each))
+  const takesAll = only?.kind === 'subquery' && more === undefined && !where.includes(only)
+  const isTaken = (each: Expression): boolean => isAcross(each) || (takesAll && relationsIn(each).size > 0)
+  const taken: Expression[] = []
+  const from = moved.from.map((item) => withoutConditions(item, isTaken, taken))
+  const own = taken.flatMap((each) => (isAcross(each) ? [] : conjuncts(level.shared.fold(each))))
+  const on = [...inOrderOfWork(where, own), ...taken.filter(isAcross)]
   // The inside is planned by itself.
   if (from.some((item) => conditionsIn(item).some(isAcross))) return undefined
   // Only what really depends on the outer row is worth a join.

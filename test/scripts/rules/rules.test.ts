@@ -187,18 +187,29 @@ test('the first page of a view hashes its IN', async () => {
 })
 
 test('many joins with an IN each, below a left join, are planned in time', async () => {
+  await database.ask('CREATE TABLE few (id int)')
   const joins = Array.from(
     { length: 24 },
-    (_, i) => `JOIN orders o${i + 1} ON o${i + 1}.id = o${i}.day AND o${i + 1}.${PRICED}`,
+    (_, i) => `JOIN few o${i + 1} ON o${i + 1}.id = o${i}.id AND o${i + 1}.id IN (SELECT id FROM few)`,
   )
   const query = `SELECT name FROM orders o0 ${joins.join(' ')} LEFT JOIN customer c ON c.id = o0.customer`
   expect(await database.ask(`EXPLAIN ${query}`)).not.toContain('ERROR')
 })
 
-test('a left-joined subquery parses its texts before the join, not for each pair', async () => {
-  const texts = "(SELECT to_tsvector('simple', name) AS words FROM customer) c"
-  const plan = await database.ask(`EXPLAIN SELECT id FROM orders LEFT JOIN ${texts} ON words @@ day::text::tsquery`)
-  expect(plan).toMatch(/Join Filter: \((c\.words|\(to_tsvector)/)
+test('a left-joined subquery calls a dear function before the join, not for each pair', async () => {
+  await database.ask(`CREATE SEQUENCE calls;
+    CREATE FUNCTION dear(i int) RETURNS int LANGUAGE plpgsql STABLE STRICT AS $$BEGIN RETURN nextval('calls'); END$$;
+    SELECT count(n) FROM orders LEFT JOIN (SELECT id, dear(id) AS n FROM customer) c ON c.id = customer`)
+  expect((await without('', "SELECT currval('calls')")).rows).toContain('500')
+})
+
+const GUARDED = '(SELECT * FROM orders WHERE abs(day) + 0 <> 0 AND 100 / day IN (SELECT price FROM line)) o'
+
+test.each([
+  `WHERE EXISTS (SELECT FROM ${GUARDED} WHERE o.id = length(name)) AND`,
+  `JOIN ${GUARDED} ON o.id = length(name) LEFT JOIN line ON orders = day WHERE`,
+])('the IN of a view comes after its guard: %s', async (rest) => {
+  expect((await without('', `SELECT count(*) FROM customer c ${rest} c.id < 3`)).rows).toContain('0')
 })
 
 test('a column that is always NULL remains the key of a full join', async () => {
