@@ -18,9 +18,9 @@ import {
   relationsInQuery,
   runsForEachRow,
 } from '../conditions.ts'
-import { COST } from '../estimate.ts'
+import { COST, DISABLED } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
-import { type Path, pathOf, projected, rowsOf } from '../path.ts'
+import { costOf, type Path, pathOf, projected, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
 import { withDerived } from './derived.ts'
@@ -70,7 +70,9 @@ function inPlace(c: JoinContext, { place, ...item }: FromItem & { kind: 'join' }
     const whole = { ...c, prefers: () => false }
     const inners = semis.filter((semi) => semi.place === place).map((semi) => semiInner(whole, semi, conditions))
     const ordered = c.prefers === undefined ? [] : asked().filter((path) => isKept(c, path))
-    return [...joinWithSemis(whole, members, conditions, inners), ...ordered]
+    const joined = joinWithSemis(whole, members, conditions, inners)
+    // A condition pays no penalty for its subquery's plan: any lookup, however bad, would win against these.
+    return costOf(cheapest(joined)) >= DISABLED ? asked() : [...joined, ...ordered]
   }
   return { ...member, paths: remembering(paths) }
 }

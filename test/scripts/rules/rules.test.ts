@@ -216,3 +216,12 @@ test('a column that is always NULL remains the key of a full join', async () => 
   const join = 'FULL JOIN (SELECT id, id + NULL AS k FROM customer) d ON k = c.id AND c.id > d.id'
   expect((await without('', `SELECT count(*) FROM customer c ${join}`)).rows).toContain('1000')
 })
+
+test('a view leads the join even if its IN needs a scan that is switched off', async () => {
+  const view = '(SELECT * FROM customer WHERE id < 9 AND name IN (SELECT name FROM word)) c'
+  const update = `UPDATE orders o SET day = 0 FROM ${view} WHERE o.id = length(name)`
+  await database.ask('BEGIN; DROP INDEX word_initial; SET LOCAL enable_seqscan = off')
+  const plan = await database.ask(`EXPLAIN ${update}`)
+  await database.ask('ROLLBACK')
+  expect(plan).toContain('Index Cond: (id = length(')
+})
