@@ -49,7 +49,10 @@ export function planFrom(
   semis: readonly SemiJoin[],
 ): Path[] {
   const last = semis.filter(({ place }) => place === undefined)
-  const c: JoinContext = last.length === semis.length ? given : { ...given, placed: (item) => inPlace(c, item, semis) }
+  const c: JoinContext =
+    last.length === semis.length
+      ? given
+      : { ...given, placed: (item) => (item.place === INNER_JOINS ? afterInnerJoins : inPlace)(c, item, semis) }
   const members: Member[] = []
   const partnered = last.flatMap(({ join, on }) => (join === 'semi' ? on : []))
   const pooled = flattenAll(c, items, members, conditions, partnered)
@@ -75,6 +78,22 @@ function inPlace(c: JoinContext, { place, ...item }: FromItem & { kind: 'join' }
     return costOf(cheapest(joined)) >= DISABLED ? asked() : [...joined, ...ordered]
   }
   return { ...member, paths: remembering(paths) }
+}
+
+/** The place of semijoins that come after all inner joins, and before all left joins (outer-order.ts). */
+export const INNER_JOINS = -2
+
+function afterInnerJoins(c: JoinContext, { left }: FromItem & { kind: 'join' }, semis: readonly SemiJoin[]): Member {
+  const relations = relationsOf(left)
+  const paths: Member['paths'] = (conditions, _, slotOf) => {
+    const members: Member[] = []
+    const own = conditions.filter((e) => within(e, relations))
+    const joining = conditions.filter((e) => !own.includes(e))
+    const pooled = flattenAll(c, [left], members, own)
+    const inners = semis.filter(({ place }) => place === INNER_JOINS).map((semi) => semiInner(c, semi, pooled))
+    return joinWithSemis(c, members, pooled, inners).map((path) => filtered(c, path, joining, slotOf))
+  }
+  return { relations, needs: NONE, lookups: 'none', paths: remembering(paths) }
 }
 
 const isOfOuterQuery = (e: Expression): boolean => e.kind === 'outer' || (e.kind === 'var' && e.level > 0)

@@ -13,7 +13,7 @@ import { conjuncts, inOrderOfWork, isVolatile, neverFails, relationsIn } from '.
 import { costOf, type Path } from '../path.ts'
 import { relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { needsOf, planFrom } from './join.ts'
+import { INNER_JOINS, needsOf, planFrom } from './join.ts'
 import { cheapest, type JoinContext, within } from './join-pair.ts'
 import type { SemiJoin } from './semijoin.ts'
 
@@ -104,7 +104,7 @@ function leftsFirst({ kept, lefts }: Parts, semis: readonly SemiJoin[]) {
 
 /** After the inner joins, and after the semijoins that read no padded side. */
 function leftsLast({ kept, lefts }: Parts, semis: readonly SemiJoin[]) {
-  const place = semis.length
+  const place = INNER_JOINS
   const isEarly = (semi: SemiJoin): boolean =>
     semi.place === undefined && semi.on.every((e) => within(e, setOf([...kept, ...semi.inner])))
   const inner = { ...joinOf('inner', crossed(kept), { kind: 'relation', relation: NO_RELATION }, undefined), place }

@@ -32,11 +32,13 @@ import {
   conjuncts,
   inOrderOfWork,
   isVolatile,
+  neverFails,
   relationsIn,
   runsForEachRow,
   workOf,
 } from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
+import { within } from '../join/join-pair.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
@@ -474,10 +476,14 @@ export function pullUpSublinks(
   /** A condition about one relation moves down to it, so that the joins around it may still come in any order. */
   const placed = (item: Join, given: readonly Expression[], semis: SemiJoin[]): Join => {
     const on: Expression[] = []
+    const outside = [...conjuncts(query.where), ...query.from.flatMap(conditionsIn)].filter(
+      (e) => !conjuncts(item.on).includes(e),
+    )
     let tree = item
     for (const e of given) {
       const [place = NO_RELATION, other] = relationsIn(e)
-      const mayGoDown = other === undefined && place !== query.modify?.relation && keeps(item, place)
+      const mayGoDown =
+        other === undefined && place !== query.modify?.relation && keeps(item, place) && !mayGuard(level, e, outside)
       const found: SemiJoin[] = []
       on.push(...sort([e], found, () => mayGoDown && depthOf(e) <= NESTED_DEPTH_MAX))
       if (found.length > 0) tree = withCondition(tree, place, e)
@@ -511,6 +517,11 @@ export function pullUpSublinks(
   const conditions = sort(conjuncts(query.where), semis)
   return { query: { ...current, from }, conditions, semis }
 }
+
+/** A view's IN is asked before a cast outside of the view, which may count on that. As a join it would come after. */
+const mayGuard = ({ shared }: Level, guard: Expression, outside: readonly Expression[]): boolean =>
+  !runsForEachRow(guard) &&
+  outside.some((e) => workOf(e) > 1 && within(e, relationsIn(guard)) && !neverFails(shared.catalog, e))
 
 /** The relation is in it, and no outer join pads it. */
 function keeps(item: FromItem, relation: number): boolean {
@@ -579,7 +590,8 @@ function toJoin(
   const isAcross = (each: Expression): boolean => [...relationsIn(each)].some((relation) => relation < base)
   // The one subquery of a view inside may become a join in its turn, and takes the conditions along that may guard it.
   const [only, more] = [...where, ...moved.from.flatMap(conditionsIn)].filter((each) => isVolatile(level, each))
-  const takesAll = only?.kind === 'subquery' && more === undefined && !where.includes(only)
+  const takesAll =
+    only?.kind === 'subquery' && more === undefined && !where.includes(only) && !mayGuard(level, only, where)
   const isTaken = (each: Expression): boolean => isAcross(each) || (takesAll && relationsIn(each).size > 0)
   const taken: Expression[] = []
   const from = moved.from.map((item) => withoutConditions(item, isTaken, taken))

@@ -225,3 +225,13 @@ test('a view leads the join even if its IN needs a scan that is switched off', a
   await database.ask('ROLLBACK')
   expect(plan).toContain('Index Cond: (id = length(')
 })
+
+test("a view's IN guards a cast in a write, and in a subquery", async () => {
+  await database.ask(`CREATE TABLE cell AS SELECT id, CASE WHEN id <= 500 THEN '1' ELSE 'x' END AS value FROM orders;
+    CREATE VIEW numbers AS SELECT * FROM cell WHERE id IN (SELECT id FROM customer)`)
+  expect(await database.ask('UPDATE cell c SET id = 0 FROM numbers n WHERE n.id = c.id AND n.value::int > 1')).toBe(
+    'UPDATE 0',
+  )
+  const inner = 'SELECT FROM numbers WHERE id = o.id AND value::int = 1'
+  expect((await without('', `SELECT count(*) FROM orders o WHERE EXISTS (${inner})`)).rows).toContain('500')
+})
