@@ -301,3 +301,50 @@ test('DETACH CONCURRENTLY waits for a prepared transaction that has used the par
   await db.ask(`commit prepared 'x'`)
   expect(await detaching).toBe('ALTER TABLE')
 })
+
+test('DROP INDEX CONCURRENTLY waits for those who have used the table, and holds nobody up', async () => {
+  await db.ask('create index i on t (v); create table apart (n int)')
+  await db.ask('begin; insert into apart values (1)', 'stranger')
+  await db.ask('begin; table t', 'reader')
+  const dropping = db.ask('drop index concurrently i')
+  await untilWaiting(1)
+  await db.ask('set lock_timeout = 100; begin', 'writer')
+  expect(await db.ask('insert into t values (1, 1)', 'writer')).toBe('INSERT 0 1')
+  expect(await db.ask(VALID, 'observer')).toBe('t_pkey|t\ni|f\nSELECT 2')
+  await db.ask('commit', 'reader')
+  expect(await dropping).toBe('DROP INDEX')
+  await db.ask('update t set v = 2; commit', 'writer')
+  expect(await db.ask('select id from t where v = 2')).toBe('1\nSELECT 1')
+  expect(await db.ask(VALID)).toBe('t_pkey|t\nSELECT 1')
+})
+
+test('an index that cannot be dropped stays valid', async () => {
+  await db.ask('create unique index i on t (v); create table child (v int references t (v))')
+  await db.ask('alter table t add constraint u unique (w)')
+  for (const name of ['i', 'u', 't_pkey']) expect(await db.ask(`drop index concurrently ${name}`)).toContain('2BP01')
+  expect(await db.ask(VALID)).not.toContain('|f')
+})
+
+test('event triggers hear of an index that is dropped concurrently', async () => {
+  await db.ask(`create index i on t (v); create function note() returns event_trigger language plpgsql
+    as 'begin insert into t select 1, 1, object_identity from pg_event_trigger_dropped_objects() where original; end';
+    create event trigger note on sql_drop execute function note()`)
+  await db.ask('drop index concurrently i')
+  expect(await db.ask('select w from t')).toBe('public.i\nSELECT 1')
+})
+
+const CONCURRENT = ['create index concurrently on t (w)', 'reindex index concurrently i', 'drop index concurrently i']
+
+test.each(CONCURRENT)('%s waits for a GRANT that has come in between', async (statement) => {
+  await db.ask('create index i on t (v)')
+  await db.ask('begin; insert into t values (1)', 'writer')
+  const running = db.ask(statement)
+  await untilWaiting(1)
+  await db.ask('begin; grant select on t to public', 'granter')
+  await db.ask('commit', 'writer')
+  await turn(200)
+  await db.ask('commit', 'granter')
+  expect(await running).toMatch(/INDEX$/)
+  expect(await db.ask(VALID)).not.toContain('|f')
+  expect(await db.ask("select has_table_privilege('public', 't', 'select')")).toBe('t\nSELECT 1')
+})

@@ -11,13 +11,14 @@ import { keyTriggersOf } from '../../catalog/descriptors/key-triggers.ts'
 import { isInheritedKey } from '../../catalog/partitions/partitions.ts'
 import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import type { MutableRow } from '../../executor/operator.ts'
-import { preventInBlock } from '../../session/control.ts'
+import { mayCommitOnItsWay } from '../../session/control.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { PUBLIC } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { removeComment } from '../comment.ts'
 import {
   binder,
+  current,
   type Ddl,
   defineDdl,
   describe,
@@ -38,8 +39,10 @@ import {
   update,
 } from '../context.ts'
 import { noteDropped } from '../events/changed-objects.ts'
+import { commandHasDropped } from '../events/event-firing.ts'
 import { eventTriggerNamed } from '../events/event-triggers.ts'
 import { forgetMember, ownPublication, publicationNamed } from '../foreign/publications.ts'
+import { retireIndex } from '../indexes/index-concurrently.ts'
 import { findNamed, NAMED_TYPES, ownNamed, partsOf } from '../named-objects.ts'
 import { findOperator, forgetOperator } from '../routines/operators.ts'
 import { findRoutine, type RoutineKind, requireRoutine } from '../routines/routine-names.ts'
@@ -67,12 +70,18 @@ export const dropAll = (ddl: Ddl, targets: readonly ObjectAddress[]): Promise<vo
 export const drop = (ddl: Ddl, targets: readonly ObjectAddress[], cascade: boolean): Promise<void> =>
   perform(ddl, targets, cascade, false)
 
-async function perform(ddl: Ddl, targets: readonly ObjectAddress[], cascade: boolean, quiet: boolean): Promise<void> {
+/** `locked`: the relations that need no further lock. */
+async function perform(
+  ddl: Ddl,
+  targets: readonly ObjectAddress[],
+  cascade: boolean,
+  quiet: boolean,
+  locked = new Set<Oid>(),
+): Promise<void> {
   if (targets.length === 0) return
   const named = targets.filter((each) => hasOwnLock(ddl, each))
   await lockToDrop(ddl, named)
   const lockedObjects = new Set(named.map(whole))
-  const locked = new Set<Oid>()
   for (;;) {
     const graph = dependencyGraph(ddl)
     const list = dropList(ddl, graph, targets)
@@ -381,10 +390,11 @@ export function registerDrop(): void {
       const tag = `DROP ${wordsOf(type)}`
       const cascade = node.behavior === 'DROP_CASCADE'
       if (node.concurrent === true) {
-        preventInBlock(ddl.session, ddl.call, 'DROP INDEX CONCURRENTLY')
+        const mayCommit = mayCommitOnItsWay(ddl.session, ddl.call, 'DROP INDEX CONCURRENTLY')
         if ((node.objects?.length ?? 0) > 1)
           throw sqlError('0A000', 'DROP INDEX CONCURRENTLY does not support dropping multiple objects')
         if (cascade) throw sqlError('0A000', 'DROP INDEX CONCURRENTLY does not support CASCADE')
+        if (mayCommit && (await dropConcurrently(ddl, itemsOf(node.objects![0]!)))) return tag
       }
       const targets: ObjectAddress[] = []
       for (const object of node.objects ?? []) {
@@ -399,6 +409,27 @@ export function registerDrop(): void {
       return tag
     },
   )
+}
+
+/** Readers and writers of the table go on. False: this name is left to a plain DROP INDEX. */
+async function dropConcurrently(ddl: Ddl, names: readonly Node[]): Promise<boolean> {
+  const name = rangeVarOf(names)
+  const row = lookUpRelation(ddl, name)
+  if (row?.index === undefined || row.index.clustered) return false
+  requireDroppable(ddl, row)
+  const table = current(ddl, row.index.table)
+  if (table.session !== undefined || table.partitioning !== undefined) return false
+  await lockRelation(ddl, table.oid, 'share-update-exclusive')
+  if (lookUpRelation(ddl, name)?.oid !== row.oid) return dropConcurrently(ddl, names)
+  const targets = [{ classOid: CLASS.relation, object: row.oid, sub: 0 }]
+  // A refusal has to leave the index valid.
+  reportDrop(ddl, dropList(ddl, dependencyGraph(ddl), targets), targets, false)
+  await retireIndex(ddl, table.oid, row.oid, async (last) => {
+    const mark = last.editor.mark()
+    await perform(last, targets, false, false, new Set([table.oid]))
+    await commandHasDropped(last, 'DROP INDEX', mark)
+  })
+  return true
 }
 
 async function resolve(
@@ -640,9 +671,7 @@ async function resolveRelation(
         { hint: seen.foreign === undefined ? HINTS[seen.kind] : 'Use DROP FOREIGN TABLE to remove a foreign table.' },
       )
     }
-    const mine = ownsSchema(ddl, seen.namespace) && seen.oid >= 16384
-    if (!mine) requireOwner(ddl, seen.owner, KIND_WORDS[seen.kind], seen.name)
-    forbidSystemCatalog(seen)
+    requireDroppable(ddl, seen)
   }
   const row = seen === undefined ? undefined : await openRelation(ddl, name, 'access-exclusive')
   if (row === undefined) {
@@ -652,4 +681,10 @@ async function resolveRelation(
     return undefined
   }
   return { classOid: CLASS.relation, object: row.oid, sub: 0 }
+}
+
+function requireDroppable(ddl: Ddl, row: RelationRow): void {
+  const mine = ownsSchema(ddl, row.namespace) && row.oid >= FIRST_USER_OID
+  if (!mine) requireOwner(ddl, row.owner, KIND_WORDS[row.kind], row.name)
+  forbidSystemCatalog(row)
 }

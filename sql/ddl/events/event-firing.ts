@@ -62,10 +62,15 @@ export async function commandStarts(ddl: Command, tag: string): Promise<void> {
 export async function commandEnds(ddl: Command, node: unknown, tag: string, mark: number): Promise<void> {
   if (!isTold(ddl, tag)) return
   const changes = ddl.editor.changes.slice(mark)
-  const dropped = droppedBy(ddl, changes)
-  if (dropped.length > 0) await fire(ddl, 'sql_drop', tag, { kind: 'drop', dropped })
+  await commandHasDropped(ddl, tag, mark)
   const commands = tag.startsWith('DROP') ? [] : addressesOf(ddl, node, changes, tag)
   await fire(ddl, 'ddl_command_end', tag, { kind: 'end', commands })
+}
+
+/** A command that has committed on its way calls this itself, for its last transaction. */
+export async function commandHasDropped(ddl: Command, tag: string, mark: number): Promise<void> {
+  const dropped = isTold(ddl, tag) ? droppedBy(ddl, ddl.editor.changes.slice(mark)) : []
+  if (dropped.length > 0) await fire(ddl, 'sql_drop', tag, { kind: 'drop', dropped })
 }
 
 /** Why a table is written anew: a new column's default, or a column's other type. */

@@ -16,6 +16,7 @@ import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import type { LockRow, Txn } from '../../../storage/kv/kv.ts'
 import { holdsTerms } from '../../access/methods/methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { Busy } from '../../catalog/store/editor.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { addMissing, catchUp, clearEntries } from '../../executor/modify/index-catch-up.ts'
 import type { Pause } from '../../executor/operator.ts'
@@ -47,12 +48,33 @@ export async function holdingTable<T>(session: Backend, table: Oid, work: () => 
 /** From step 1's end on; `ddl`'s transaction has put the index. */
 export async function buildConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid): Promise<void> {
   await fillConcurrently(ddl, tableOid, indexOid)
-  const last = beginDdl(ddl.session, ddl.call, ddl.statement)
-  // This one ends after the session has let go of the table.
-  await lockRelation(last, tableOid, 'share-update-exclusive')
-  const filled = current(last, indexOid)
-  update(last, { ...filled, index: { ...filled.index!, valid: true } })
-  await seen(last, tableOid)
+  await laterStep(ddl, tableOid, async (last) => {
+    const filled = current(last, indexOid)
+    update(last, { ...filled, index: { ...filled.index!, valid: true } })
+    await seen(last, tableOid)
+  })
+}
+
+type Step = (ddl: Ddl) => Promise<void> | void
+
+/** The statement has committed: where another transaction is changing the same entries, as GRANT may, only this step begins anew. */
+async function laterStep({ session, call, statement }: Ddl, tableOid: Oid, step: Step): Promise<void> {
+  for (;;) {
+    const ddl = beginDdl(session, call, statement)
+    // The last transaction ends after the session has let go of the table.
+    await lockRelation(ddl, tableOid, 'share-update-exclusive')
+    const before = session.transaction.statementMark()
+    try {
+      await step(ddl)
+      await ddl.editor.settled()
+      return
+    } catch (error) {
+      if (!(error instanceof Busy)) throw error
+      session.transaction.restart(before)
+      const waiting = error.wait()
+      if (waiting !== undefined) await session.waits.interruptible(waiting, 'Lock')
+    }
+  }
 }
 
 async function fillConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid, mayPack = true): Promise<void> {
@@ -86,19 +108,36 @@ export async function reindexConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid
   // An exclusion constraint reads loose entries only.
   const excludes = current(ddl, tableOid).constraints.some(({ type, index }) => type === 'x' && index === indexOid)
   await fillConcurrently(ddl, tableOid, other, !excludes)
-  const swapping = beginDdl(ddl.session, ddl.call, ddl.statement)
-  const [before, filled] = [current(swapping, indexOid), current(swapping, other)]
-  update(swapping, { ...before, storageId: filled.storageId, index: { ...before.index!, valid: true } })
-  update(swapping, { ...filled, name: nameFor(swapping, before, 'ccold'), storageId: before.storageId })
-  await seen(swapping, tableOid)
-  await nextTransaction(swapping)
+  await laterStep(ddl, tableOid, async (swapping) => {
+    const [before, filled] = [current(swapping, indexOid), current(swapping, other)]
+    update(swapping, { ...before, storageId: filled.storageId, index: { ...before.index!, valid: true } })
+    update(swapping, { ...filled, name: nameFor(swapping, before, 'ccold'), storageId: before.storageId })
+    await seen(swapping, tableOid)
+  })
+  await nextTransaction(ddl)
   await untilLetGo(ddl.session, tableOid)
-  const dropping = beginDdl(ddl.session, ddl.call, ddl.statement)
-  const table = current(dropping, tableOid)
-  update(dropping, { ...table, indexes: table.indexes.filter((each) => each !== other) })
-  removeStorage(dropping, current(dropping, other))
-  dropping.editor.remove('relation', other)
-  await nextTransaction(dropping)
+  await laterStep(ddl, tableOid, (dropping) => {
+    const table = current(dropping, tableOid)
+    update(dropping, { ...table, indexes: table.indexes.filter((each) => each !== other) })
+    removeStorage(dropping, current(dropping, other))
+    dropping.editor.remove('relation', other)
+  })
+  await nextTransaction(ddl)
+}
+
+/**
+ * For DROP INDEX CONCURRENTLY: the index ceases to be valid, and those who may still read it end. Writers maintain it meanwhile.
+ * Then `remove` runs, in the statement's last transaction.
+ */
+export function retireIndex(ddl: Ddl, tableOid: Oid, indexOid: Oid, remove: Step): Promise<void> {
+  return holdingTable(ddl.session, tableOid, async () => {
+    const row = current(ddl, indexOid)
+    update(ddl, { ...row, index: { ...row.index!, valid: false } })
+    await seen(ddl, tableOid)
+    await nextTransaction(ddl)
+    await untilUnused(ddl.session, tableOid)
+    await laterStep(ddl, tableOid, remove)
+  })
 }
 
 const nameFor = (ddl: Ddl, index: RelationRow, label: string): string =>
