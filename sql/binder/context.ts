@@ -18,6 +18,8 @@ import type { Value } from '../types/value.ts'
 export interface BindContext {
   /** Stands for the rule whose condition or action is being bound. */
   readonly rule?: symbol
+  /** The tables and events whose rules are being written out, within one another. */
+  readonly rewriting?: readonly string[]
   readonly catalog: Catalog
   /** Namespace oids in order, pg_catalog included (first unless it is listed); the temporary schema first of all. */
   readonly searchPath: readonly Oid[]

@@ -48,6 +48,10 @@ const derived = (b: BindContext, changes: Partial<BindContext>): BindContext => 
 export const unchecked = (b: BindContext): BindContext =>
   derived(b, { viewAccesses: [], checked: b.checked ?? b.viewAccesses })
 
+/** For what the rules of one table and event make of a statement. */
+export const rewriting = (b: BindContext, key: string): BindContext =>
+  derived(b, { rewriting: [...(b.rewriting ?? []), key] })
+
 /** Binds a query whose privileges are asked of its own columns, not of those of the statement around it. */
 export function checkedApart(b: BindContext, bind: (b: BindContext) => Query): Query {
   const own = derived(b, {})

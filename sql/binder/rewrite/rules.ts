@@ -36,7 +36,7 @@ import { stringOf } from '../expression/typename.ts'
 import type { Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
-import { checkedApart, itself, ownersContext, ownQuery, unchecked } from './rule-context.ts'
+import { checkedApart, itself, ownersContext, ownQuery, rewriting, unchecked } from './rule-context.ts'
 import { rowOf, withNamesakes } from './rule-rows.ts'
 import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, withItems } from './rules-beneath.ts'
 import { rulesOf } from './updatable.ts'
@@ -67,8 +67,6 @@ const GIVEN = '*given*'
 
 /** Statements whose rules are written out already. */
 const written = new WeakSet<object>()
-/** Rules that are being written out, within one another. */
-const active: string[] = []
 
 function changeOf(node: Node): Change | undefined {
   if ('InsertStmt' in node) return { event: 'insert', body: node.InsertStmt }
@@ -105,13 +103,9 @@ export function withRules(
     return settled(withCheckOptions(b, table, event, moved, asWritten))
   }
   const key = `${table.oid} ${event}`
-  if (active.includes(key)) throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
-  active.push(key)
-  try {
-    return settled(rewrite(free, parent, table, change, rules, assign))
-  } finally {
-    active.pop()
-  }
+  if (b.rewriting?.includes(key))
+    throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
+  return settled(rewrite(rewriting(free, key), parent, table, change, rules, assign))
 }
 
 const bindAction = (context: BindContext, parent: Scope | undefined, node: Node): Query =>
@@ -161,7 +155,7 @@ function rewrite(
   }
   // In the order in which PostgreSQL runs them: an INSERT comes before what else it does, UPDATE and DELETE after it.
   const place = main !== undefined ? made.indexOf(main) : event === 'insert' && !isReplaced ? 0 : made.length
-  const nameOf = (action: Made): string => `*rule ${active.length}.${made.indexOf(action) + 1}*`
+  const nameOf = (action: Made): string => `*rule ${b.rewriting!.length}.${made.indexOf(action) + 1}*`
   const actions = made.flatMap((each, i): Node[] => {
     const action: RuleAction = {
       ctename: nameOf(each),
