@@ -348,3 +348,23 @@ test.each(CONCURRENT)('%s waits for a GRANT that has come in between', async (st
   expect(await db.ask(VALID)).not.toContain('|f')
   expect(await db.ask("select has_table_privilege('public', 't', 'select')")).toBe('t\nSELECT 1')
 })
+
+test.each([...CONCURRENT, 'alter table p detach partition t concurrently'])(
+  'lock_timeout ends %s',
+  async (statement) => {
+    await db.ask('create index i on t (v); create table p (like t) partition by list (id)')
+    await db.ask('alter table p attach partition t for values in (1)')
+    await db.ask('begin; insert into p values (1)', 'writer')
+    await db.ask("set lock_timeout = 50; set statement_timeout = '3s'")
+    expect(await db.ask(statement)).toContain('55P03')
+  },
+)
+
+test('lock_timeout does not count the wait for a writer of another table', async () => {
+  await db.ask('create table apart (n int); set lock_timeout = 20')
+  await db.ask('begin; insert into apart values (1)', 'writer')
+  const building = db.ask('create index concurrently on t (v)')
+  await turn(200)
+  await db.ask('commit', 'writer')
+  expect(await building).toBe('CREATE INDEX')
+})

@@ -86,7 +86,7 @@ async function fillConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid, mayPack 
     const { server, kv } = ddl.session
     server.young.filled(index.storageId, kv.now(), kv.watermark())
     await linked()
-    await until(ddl.session, reading)
+    await until(ddl.session, reading, () => usersOf(ddl.session, tableOid))
   })
 }
 
@@ -237,13 +237,13 @@ const using =
     other.kv.holdersOf(`relation ${table}`).includes(other.pid) ? () => true : undefined
 
 export async function untilUnused(session: Backend, table: Oid): Promise<void> {
-  await until(session, using(table))
+  await until(session, using(table), () => usersOf(session, table))
   await untilPreparedEnd(session, table, usersOf)
 }
 
 /** Until those who may be writing have ended. */
 async function untilWritten(session: Backend, table: Oid): Promise<void> {
-  await until(session, writing, table)
+  await until(session, writing, () => writersOf(session, table), table)
   await untilPreparedEnd(session, table, writersOf)
 }
 
@@ -255,7 +255,11 @@ async function untilPreparedEnd(session: Backend, table: Oid, among: typeof user
   if (!session.kv.holdersOf(`relation ${table}`).includes(PREPARED)) return
   const prepared = () => among(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
   const awaited = new Set(prepared())
-  while (prepared().some((txn) => awaited.has(txn))) await nextLook(session)
+  const deadline = lockDeadline(session)
+  while (prepared().some((txn) => awaited.has(txn))) {
+    if (performance.now() > deadline) throw lockTimedOut()
+    await nextLook(session)
+  }
 }
 
 const usersOf = ({ kv }: Backend, table: Oid): LockRow[] =>
@@ -270,9 +274,9 @@ export const untilUnseen = (session: Backend): Promise<void> => until(session, r
 /** Until nobody is left who knows the table's indexes as they were. */
 export async function untilLetGo(session: Backend, table: Oid): Promise<void> {
   await untilWritten(session, table)
-  await until(session, using(table))
+  await until(session, using(table), () => usersOf(session, table))
   // And those who began to while these were waited for.
-  await until(session, using(table))
+  await until(session, using(table), () => usersOf(session, table))
   await until(session, reading)
 }
 
@@ -304,8 +308,11 @@ function standsAside(session: Backend, other: Backend, table: Oid | undefined): 
   })
 }
 
-/** `table`: whoever has locked it for writing may have a plan for it already, and is never passed over. */
-async function until(session: Backend, concern: Concern, table?: Oid): Promise<void> {
+/**
+ * `timed`: lock_timeout bounds the wait for each holder of these locks. PostgreSQL may not wait for the others at all.
+ * `table`: whoever has locked it for writing may have a plan for it already, and is never passed over.
+ */
+async function until(session: Backend, concern: Concern, timed?: () => LockRow[], table?: Oid): Promise<void> {
   const awaited = [...session.server.backends.values()].flatMap((other) => {
     const { txn } = other.transaction
     if (other === session || txn === undefined || other.databaseOid !== session.databaseOid) return []
@@ -313,8 +320,10 @@ async function until(session: Backend, concern: Concern, table?: Oid): Promise<v
     return lasts === undefined ? [] : [{ other, lasts: () => other.transaction.txn === txn && lasts() }]
   })
   for (const { other, lasts } of awaited) {
+    const deadline = lockDeadline(session)
     try {
       while (lasts() && !standsAside(session, other, table)) {
+        if (performance.now() > deadline && timed?.().some(({ pid }) => pid === other.pid)) throw lockTimedOut()
         session.awaitedEnd = other.pid
         await nextLook(session)
       }
@@ -323,6 +332,10 @@ async function until(session: Backend, concern: Concern, table?: Oid): Promise<v
     }
   }
 }
+
+const lockDeadline = ({ settings }: Backend): number =>
+  performance.now() + (settings.number('lock_timeout') || Infinity)
+const lockTimedOut = () => sqlError('55P03', 'canceling statement due to lock timeout')
 
 async function nextLook(session: Backend): Promise<void> {
   await session.waits.interruptible(new Promise((resolve) => setTimeout(resolve, LOOK_MS)), 'Lock')
