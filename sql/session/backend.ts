@@ -150,6 +150,8 @@ export abstract class Backend implements ContextHost {
   readonly databaseOid: Oid
   confirm: (() => Promise<void> | undefined) | undefined
   passage: Passage | undefined
+  /** PREPARE has run, maybe inside a function. */
+  mayHoldStatements = false
   #leftovers: Leftovers | undefined
   readonly identity: Identity
   readonly settings: SessionSettings
@@ -776,7 +778,7 @@ export abstract class Backend implements ContextHost {
 
   /** Starts the timeouts of an idle session, or stops them while another node works for it. */
   watchIdling(isIdle: boolean): void {
-    if (!isIdle) {
+    if (!isIdle || this.passage?.idlesThere === true) {
       clearTimeout(this.#idleTimer)
       return
     }

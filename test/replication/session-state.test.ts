@@ -77,6 +77,29 @@ const LONG = `${'a'.repeat(40)}.${'b'.repeat(40)}`
 const STAYS = ['begin isolation level repeatable read read only', 'table t']
 const HELD = 'declare c cursor with hold for table public.t'
 
+test('a statement that a function has prepared belongs to the session', async () => {
+  const prepares = "do $$begin execute 'prepare p as select 1'; end$$"
+  const script = [prepares, 'deallocate p', prepares, 'deallocate all', 'execute p']
+  expect(await play(replica, script)).toEqual(await play(postgres, script))
+})
+
+test('an idle_session_timeout that is changed on the primary holds for the whole session', async () => {
+  const client = await connect(replica)
+  const ended = new Promise((resolve) => client.on('error', resolve))
+  await client.query('set idle_session_timeout = 1000')
+  await client.query('begin; set idle_session_timeout = 0; commit')
+  await new Promise((resolve) => setTimeout(resolve, 1300))
+  await client.query('set idle_session_timeout = 50')
+  expect(await ended).toMatchObject({ code: '57P05' })
+})
+
+test('a function that writes is passed on when it is named like a column', async () => {
+  for (const server of [postgres, primary])
+    await ask(server, "create function drawn(t) returns bigint language sql as $$select nextval('s')$$")
+  const script = ['set alopex.max_staleness = 0', 'select t.drawn from t', 'select (t).drawn from t']
+  expect(await play(replica, script)).toEqual(await play(postgres, script))
+})
+
 test.each(['', '-c role=clerk'])(
   'the defaults of a login last through resets and later changes: %s',
   async (options) => {

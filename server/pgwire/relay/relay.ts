@@ -558,7 +558,7 @@ export class Relay {
       this.#doubts.ready(this.#batch, this.#owed)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
-        this.#passage.told()
+        this.#passage.told(this.#isForGood)
       }
       const returning = this.#owed === 0 ? this.#returning : undefined
       const isWhole = !(returning?.isOwn && this.#hasFailed)

@@ -1,5 +1,5 @@
 /**
- * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors, locks, a LISTEN. A function
+ * What statements leave behind in a session that works for a replica's client: settings, temporary objects, held cursors, locks, a PREPARE, a LISTEN. A function
  * or trigger may do that without the statement's text showing it. The replica is told, by a parameter that it keeps from the client,
  * and passes everything on from then on; otherwise its own answers would go by the wrong role or tenant.
  */
@@ -12,6 +12,7 @@ interface Watched {
   readonly settings: SessionSettings
   readonly tempNamespace: number
   readonly mayHoldLocks: boolean
+  readonly mayHoldStatements: boolean
   /** Who listens has some. */
   readonly onDiscard: readonly unknown[]
   readonly portals: { readonly named: ReadonlyMap<string, unknown> }
@@ -30,8 +31,8 @@ export class Leftovers {
 
   /** Between transactions. */
   tell(sink: Sink | undefined): void {
-    const { settings, tempNamespace, portals, mayHoldLocks, onDiscard } = this.#session
-    const holds = mayHoldLocks || onDiscard.length > 0
+    const { settings, tempNamespace, portals, mayHoldLocks, mayHoldStatements, onDiscard } = this.#session
+    const holds = mayHoldLocks || mayHoldStatements || onDiscard.length > 0
     if (holds && !this.#hasToldHolds) sink?.parameterStatus(LEFTOVERS, 'on')
     this.#hasToldHolds = holds
     const { changes } = settings

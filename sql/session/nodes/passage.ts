@@ -62,6 +62,8 @@ export class Passage {
   readonly #known = new Map<string, { readonly reach: Reach; readonly version?: number }>()
   /** The session has seen, or written, what may not be here yet. */
   isBehind = false
+  /** The primary watches idle_session_timeout: the value here may be outdated. */
+  idlesThere = false
   #hasLeft = false
   /** Ends what runs on the primary for this session. */
   cancel: (() => void) | undefined
@@ -243,7 +245,8 @@ export class Passage {
   }
 
   /** The primary has answered, maybe with a commit that is not here yet. */
-  told(): void {
+  told(isForGood: boolean): void {
+    this.idlesThere = isForGood
     this.#host.watchIdling(true)
     this.isBehind = true
     this.#cluster.toldAt = performance.now()

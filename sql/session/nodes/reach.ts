@@ -171,7 +171,22 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
     if (key === 'relname') read(String(inner), catalog, found)
     if (key === 'FuncCall' || key === 'funccall') called(inner as FuncCall, catalog, found)
+    if (key === 'fields') selected((inner as Node[]).slice(1), catalog, found)
+    if (key === 'indirection') selected(inner as Node[], catalog, found)
     search(inner, catalog, found)
+  }
+}
+
+/** `t.f` may stand for `f(t)`. */
+function selected(fields: readonly Node[], catalog: Catalog | undefined, found: Found): void {
+  for (const field of fields) {
+    const takesRow = catalog
+      ?.functionsByName(textOf(field))
+      .some(
+        ({ oid, argTypes: [first] }) =>
+          oid >= FIRST_USER_OID && first !== undefined && catalog.typeRow(first)?.kind === 'c',
+      )
+    if (takesRow === true) called({ funcname: [field] }, catalog, found)
   }
 }
 

@@ -36,6 +36,7 @@ export function registerPrepare(): void {
     const { fields } = prepareQuery(session, inner, true)
     session.extended.keepPrepared(name, inner, fields, true, statement.text)
     session.undoAtRestart(() => session.prepared.delete(name))
+    session.mayHoldStatements = true
     return 'PREPARE'
   })
 
