@@ -61,10 +61,11 @@ export async function readRanges(client: pg.Client, table?: string): Promise<rea
 export function clusterStatus(connection: pg.ClientConfig): Promise<ClusterStatus> {
   return connected(connection, async (client) => {
     const { cluster, nodes } = await readStatus(client)
+    // Before the ranges: a move that ends in between must not look like one that will never be made.
+    const { state: sharding, shares, moves } = await readSharding(client)
     const ranges = await readRanges(client)
     const isAway = (name: string): boolean =>
       !nodes.some((node) => node.name === name && (node.state === 'leading' || node.state === 'streaming'))
-    const { state: sharding, shares, moves } = await readSharding(client)
     return {
       cluster,
       asked: `${client.host}:${client.port}`,
