@@ -106,8 +106,8 @@ function bindView(b: BindContext, view: RelationRow): Query {
       viewAccesses: [],
       mentions: undefined,
     }
-    // The tree is kept for everybody.
-    Reflect.deleteProperty(context, 'owner')
+    // The tree is kept for everybody: no name of the caller's may get into it.
+    for (const key of ['owner', 'variables', 'routine', 'transitions']) Reflect.deleteProperty(context, key)
     known = { query: bind(context, parsed[0]!.node), used: context.relationsUsed }
     systemViews.set(view.oid, known)
   }
