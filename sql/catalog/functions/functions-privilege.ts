@@ -89,7 +89,12 @@ const KINDS: Readonly<Record<string, PrivilegeKind>> = {
       return row.oid
     },
   },
-  schema: { object: 'namespace', letters: 'CU', find: (c, name) => nameLookup(c).findNamespace(name) },
+  // The name as it is. PostgreSQL takes no quoted one, but programs here may give it.
+  schema: {
+    object: 'namespace',
+    letters: 'CU',
+    find: (c, name) => c.catalog.namespaceByName(name)?.oid ?? nameLookup(c).findNamespace(name),
+  },
   function: { object: 'function', letters: 'X', find: (c, name) => nameLookup(c).findFunction(name, true) },
   type: { object: 'type', letters: 'U', find: (c, name) => nameLookup(c).findType(name) },
   language: { object: 'language', letters: 'U', find: inData('pg_language', 'language') },

@@ -340,7 +340,8 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
     const from = address(CLASS.trigger, trigger.oid)
     if (trigger.parent !== undefined) yield* partOf(from, address(CLASS.trigger, trigger.parent), row.oid)
     yield { from, to: address(CLASS.relation, row.oid), type: 'a' }
-    yield { from, to: address(CLASS.function, trigger.function), type: 'n' }
+    if (mayGo(CLASS.function, trigger.function))
+      yield { from, to: address(CLASS.function, trigger.function), type: 'n' }
     const { constraint } = trigger
     if (constraint !== undefined) {
       const own = address(CLASS.constraint, constraint.oid)
@@ -348,7 +349,8 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
       if (constraint.from !== undefined) yield { from, to: address(CLASS.relation, constraint.from), type: 'a' }
     }
     for (const column of trigger.columns) yield { from, to: address(CLASS.relation, row.oid, column), type: 'n' }
-    for (const to of references(view, trigger.when, row)) yield { from, to, type: 'n' }
+    for (const to of references(view, trigger.when, row))
+      if (to.object !== row.oid || to.sub !== 0) yield { from, to, type: 'n' }
   }
   for (const { oid: object, namespace, columns, expressions } of row.statisticsObjects ?? []) {
     const from = address(CLASS.statisticsObject, object)

@@ -1,0 +1,13 @@
+CREATE SCHEMA "Shop";
+CREATE SCHEMA shop;
+CREATE SCHEMA "a.b c";
+CREATE SCHEMA "12";
+GRANT USAGE ON SCHEMA "Shop", "12" TO PUBLIC;
+SELECT nspname, has_schema_privilege('pg_monitor', nspname, 'USAGE') FROM pg_namespace WHERE nspname ~* '^(shop|a.b|12)' ORDER BY 1;
+CREATE TABLE "Shop"."T" ("A b" serial, "C" int);
+CREATE FOREIGN DATA WRAPPER "W x";
+CREATE SERVER "S.x" FOREIGN DATA WRAPPER "W x";
+SELECT has_column_privilege('"Shop"."T"', 'A b', 'SELECT'), has_server_privilege('S.x', 'USAGE'), has_foreign_data_wrapper_privilege('W x', 'USAGE');
+SELECT pg_get_serial_sequence('"Shop"."T"', 'A b');
+CREATE TRIGGER same BEFORE UPDATE ON "Shop"."T" FOR EACH ROW WHEN (old.* IS DISTINCT FROM new.*) EXECUTE FUNCTION suppress_redundant_updates_trigger();
+SELECT deptype FROM pg_depend WHERE objid = (SELECT oid FROM pg_trigger WHERE tgname = 'same');
