@@ -19,7 +19,7 @@ import {
 import { C_COLLATION, CONFLICT, commonCollation, DEFAULT_COLLATION, isCollatable } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { withoutImplicit } from '../../plan/walk.ts'
-import { Calls, type Retry } from '../../types/calls.ts'
+import { Calls, NAMING_TYPES, type Retry } from '../../types/calls.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { bound, type CallContext, type CallInfo, type FunctionBody, functionBodies } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
@@ -64,7 +64,7 @@ export function callSite(
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
   const names = row.argTypes.map((type) => catalog.typeRow(type)?.name ?? String(type))
   return {
-    body: underCollation(catalog, row, args) ?? bodyOf(row),
+    body: underCollation(catalog, row, args) ?? (readsCatalog(row, args) ? readOnce(row) : bodyOf(row)),
     strict: row.strict,
     signature: `${row.name}(${names.join(', ')})`,
     argTypes: args.map(typeGiven),
@@ -216,6 +216,31 @@ function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
         } finally {
           call.context.retry = retry
         }
+      }
+    },
+  }
+}
+
+const OF_CATALOG = /^(pg_|has_|current_s|format_type$)|_description$/
+
+function readsCatalog(row: FunctionRow, args: readonly Typed[]): boolean {
+  if (row.volatility === 'i' || isRunBySession(row)) return false
+  if (row.volatility === 'v') return row.name.endsWith('_size')
+  return (
+    OF_CATALOG.test(row.name) || NAMING_TYPES.has(row.returnType) || args.some(({ type }) => NAMING_TYPES.has(type))
+  )
+}
+
+function readOnce(row: FunctionRow): FunctionBody | undefined {
+  const body = bodyOf(row)
+  if (body?.kind !== 'bound') return body
+  return {
+    kind: 'bound',
+    bind(call) {
+      const look = body.bind(call) as unknown as Callable
+      return (...args: Value[]) => {
+        const { retry } = call.context
+        return retry === undefined ? look(...args) : (retry.calls ??= new Calls()).read(row.oid, args, look)
       }
     },
   }

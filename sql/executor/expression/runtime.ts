@@ -7,6 +7,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { SqlValueOp } from '../../plan/expression.ts'
 import { DIMENSIONS_MAX, EMPTY_ARRAY, tooManyDimensions } from '../../types/array/shape.ts'
 import { assignSlice, assignSubscript, type SliceBound, slice, subscript } from '../../types/array/subscript.ts'
+import { Calls, NAMING_TYPES, type Retry } from '../../types/calls.ts'
 import { mapMany } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { fetchHstoreSubscript, hstoreType, storeHstoreSubscript } from '../../types/extension/hstore.ts'
@@ -72,8 +73,19 @@ export function fieldOf(value: Value, index: number): Value {
   throw sqlError('42809', 'record expected')
 }
 
-export const convertIo = (value: Value, from: Type, to: Type, context: TypeContext): Value =>
-  value === null ? null : to.input(from.output(value, context), -1, context)
+export function convertIo(
+  value: Value,
+  from: Type,
+  to: Type,
+  context: TypeContext & { retry?: Retry | undefined },
+): Value {
+  if (value === null) return null
+  const { retry } = context
+  if (retry === undefined || !(NAMING_TYPES.has(from.oid) || NAMING_TYPES.has(to.oid)))
+    return to.input(from.output(value, context), -1, context)
+  const convert = () => to.input(from.output(value, context), -1, context)
+  return (retry.calls ??= new Calls()).read<Value, Value>(convertIo, [value, from.oid, to.oid], convert)
+}
 
 export function greatest(least: boolean, type: Type, values: readonly Value[]): Value {
   const compare = orderOf(type)
