@@ -40,6 +40,7 @@ const COLLATABLE: ReadonlySet<Oid> = new Set(
 const FIRST_USER_OID = 16384
 export const isCollatable = (type: Oid): boolean => type >= FIRST_USER_OID || COLLATABLE.has(type)
 const NAMES: ReadonlySet<Oid> = new Set([OID.name, oid(1003)])
+export const isName = (e: Expression): boolean => NAMES.has(e.type)
 
 /** A conversion to a domain with a collation of its own, which counts as a column's does. */
 export const hasDomainCollation = (e: Expression): boolean =>

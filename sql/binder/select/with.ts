@@ -2,9 +2,11 @@
  * WITH: each query bound in the order it may be read in; RECURSIVE lets later ones be named earlier, and one name itself.
  * The form of a recursive query is checked on its parse tree, as PostgreSQL does (parse_cte.c, checkWellFormedRecursion).
  */
+
 import type { CommonTableExpr, Node, SelectStmt, WithClause } from '@pgsql/types'
-import { DEFAULT_COLLATION } from '../../plan/collation.ts'
+import { C_COLLATION, DEFAULT_COLLATION, isName } from '../../plan/collation.ts'
 import type { ColumnInfo, Cte, Query } from '../../plan/query.ts'
+import { some } from '../../plan/walk.ts'
 import { type BindContext, errorAt, placeOf, typeName } from '../context.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
@@ -171,6 +173,9 @@ function checkRecursiveTypes(b: BindContext, cte: CteScope, base: Query, columns
     const place = targets[i] === undefined ? undefined : placeOf(targets[i].expression)
     if (column.type === first.type && column.typmod === first.typmod) {
       if (column.collation === first.collation) return
+      // A name that comes from no column is "C" in PostgreSQL; here it has no collation until it is one.
+      if (column.collation === C_COLLATION && first.collation === undefined && some(targets[i]!.expression, isName))
+        return
       const [was, is] = [first, column].map((each) => b.catalog.collation(each.collation ?? DEFAULT_COLLATION)?.name)
       const text = `has collation "${was}" in non-recursive term but collation "${is}" overall`
       throw errorAt(b, '42P21', `recursive query "${cte.name}" column ${i + 1} ${text}`, place, {

@@ -11,3 +11,5 @@ SELECT has_column_privilege('"Shop"."T"', 'A b', 'SELECT'), has_server_privilege
 SELECT pg_get_serial_sequence('"Shop"."T"', 'A b');
 CREATE TRIGGER same BEFORE UPDATE ON "Shop"."T" FOR EACH ROW WHEN (old.* IS DISTINCT FROM new.*) EXECUTE FUNCTION suppress_redundant_updates_trigger();
 SELECT deptype FROM pg_depend WHERE objid = (SELECT oid FROM pg_trigger WHERE tgname = 'same');
+WITH RECURSIVE r AS (SELECT current_user AS who, ARRAY[current_user] AS path UNION SELECT who, path FROM r) SELECT count(*) FROM r;
+WITH RECURSIVE r (who) AS (SELECT current_user::text UNION SELECT rolname::text FROM r, pg_roles WHERE rolname = who) SELECT count(*) FROM r;
