@@ -24,6 +24,7 @@ const PHP = ['php-cli', 'php-pgsql']
 const RUBY = ['ruby-pg', 'ruby-minitest']
 const REDMINE_GEMS =
   'actionpack-xml-parser addressable bundler csv mail marcel mini-mime mocha net-ldap rails rbpdf request-store roadie-rails rotp rouge rqrcode zip'
+const TRYTON_MODULES = 'dateutil defusedxml genshi lxml passlib pkg-resources polib relatorio sql werkzeug wrapt'
 /** This build has the TPC's generators and queries in it. */
 const DUCKDB = 'python-duckdb=1.0.0'
 const PYTHON = ['python3-psycopg2']
@@ -114,6 +115,20 @@ export const SUITES: readonly Suite[] = [
     needs: [...RUBY, ...REDMINE_GEMS.split(' ').map((name) => `ruby-${name}`)],
     source: 'redmine',
     read: (output) => ({ ...checks(output), ...minitest(output) }),
+  },
+  {
+    name: 'ledgersmb',
+    what: 'LedgerSMB 1.6: all migrations, the tests of its procedures',
+    needs: ['postgresql-15-pgtap'],
+    source: 'ledgersmb',
+    read: tap,
+  },
+  {
+    name: 'tryton',
+    what: "Tryton 6.0's ORM, a part",
+    needs: [...PYTHON, ...TRYTON_MODULES.split(' ').map((name) => `python3-${name}`)],
+    source: 'tryton-server',
+    read: unittest,
   },
   { name: 'sysbench', what: 'benchmark, 1.0.20, with a seed', needs: ['sysbench'], read: checks },
   { name: 'tpc-h', what: 'benchmark: 22 queries at scale 0.02', needs: [], conda: DUCKDB, read: checks },
