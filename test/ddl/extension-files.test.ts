@@ -53,6 +53,14 @@ CREATE EVENT TRIGGER watch ON ddl_command_end WHEN tag IN ('CREATE FUNCTION') EX
 CREATE FUNCTION total() RETURNS text LANGUAGE sql AS 'SELECT words(2)';
 ALTER EXTENSION ledger DROP TABLE rate;`,
   '../ledger/ledger--2--3.sql': "SELECT pg_extension_config_dump('rate', '');",
+  'chain.control': "default_version = '2'\n",
+  'chain--1.sql': `CREATE TABLE seen AS SELECT extversion FROM pg_extension WHERE extname = 'chain';
+DO $$BEGIN ALTER EXTENSION chain DROP TABLE seen; RAISE 'undone'; EXCEPTION WHEN raise_exception THEN END$$;
+SET search_path = pg_catalog;`,
+  'chain--1--2.sql': "INSERT INTO seen SELECT extversion FROM pg_extension WHERE extname = 'chain';",
+  'chain--2--commit.sql': 'DELETE FROM seen; COMMIT;',
+  'chain--2--do.sql': "DELETE FROM seen; DO 'BEGIN COMMIT; END';",
+  'chain--2--drop.sql': 'DROP EXTENSION chain;',
   'native.control': "default_version = '1'\nmodule_pathname = '$libdir/native'\n",
   'native--1.sql': "CREATE FUNCTION fast() RETURNS int AS 'MODULE_PATHNAME' LANGUAGE C;\n",
 }
@@ -280,6 +288,40 @@ SELECT relname FROM pg_class WHERE relnamespace = 'books'::regnamespace;
     >> SELECT relname FROM pg_class WHERE relnamespace = 'books'::regnamespace
     relname
     rate
+    "
+  `)
+})
+
+test('each script of a chain has its own version and path, and takes effect whole or not at all', async () => {
+  expect(
+    await run(`
+CREATE EXTENSION chain;
+ALTER EXTENSION chain UPDATE TO 'commit';
+ALTER EXTENSION chain UPDATE TO 'do';
+ALTER EXTENSION chain UPDATE TO 'drop';
+TABLE public.seen ORDER BY 1;
+DROP EXTENSION chain;
+SELECT to_regclass('public.seen') IS NULL AS gone;
+`),
+  ).toMatchInlineSnapshot(`
+    ">> CREATE EXTENSION chain
+    CREATE EXTENSION
+    >> ALTER EXTENSION chain UPDATE TO 'commit'
+    ERROR:  0A000: transaction control statements are not allowed within an extension script
+    >> ALTER EXTENSION chain UPDATE TO 'do'
+    ERROR:  2D000: invalid transaction termination
+    CONTEXT:  PL/pgSQL function inline_code_block line 1 at COMMIT
+    >> ALTER EXTENSION chain UPDATE TO 'drop'
+    ERROR:  55000: cannot drop extension "chain" because it is being modified
+    >> TABLE public.seen ORDER BY 1
+    extversion
+    1
+    2
+    >> DROP EXTENSION chain
+    DROP EXTENSION
+    >> SELECT to_regclass('public.seen') IS NULL AS gone
+    gone
+    t
     "
   `)
 })

@@ -49,24 +49,30 @@ export function extensionFiles(path: string, name: string): ExtensionFiles | und
   }
 }
 
+export interface Script {
+  /** The one that it leads to. */
+  readonly version: string
+  readonly text: string
+}
+
 /** The scripts that lead to a version, in order: the fewest. `from` undefined: nothing is there yet. */
 export function scriptsTo(
   { name, folder }: ExtensionFiles,
   from: string | undefined,
   to: string,
   files: readonly string[] = readdirSync(folder),
-): readonly string[] {
+): readonly Script[] {
   const steps: { readonly file: string; readonly before: string | undefined; readonly after: string }[] = []
   for (const file of files) {
     if (!file.startsWith(`${name}--`) || !file.endsWith('.sql')) continue
     const [first, second] = file.slice(name.length + 2, -'.sql'.length).split('--')
     steps.push({ file, before: second === undefined ? undefined : first, after: second ?? first! })
   }
-  const ways = new Map<string | undefined, readonly string[]>([[from, []]])
+  const ways = new Map<string | undefined, typeof steps>([[from, []]])
   for (const [version, way] of ways) {
-    if (version === to) return way.map((file) => readFileSync(join(folder, file), 'utf8'))
-    for (const { file, before, after } of steps)
-      if (before === version && !ways.has(after)) ways.set(after, [...way, file])
+    if (version === to)
+      return way.map(({ file, after }) => ({ version: after, text: readFileSync(join(folder, file), 'utf8') }))
+    for (const step of steps) if (step.before === version && !ways.has(step.after)) ways.set(step.after, [...way, step])
   }
   throw sqlError(
     '22023',
@@ -77,7 +83,7 @@ export function scriptsTo(
 }
 
 const LIBRARY = /MODULE_PATHNAME|\$libdir|language\s+'?c'?\b/i
-export const needsLibrary = (scripts: readonly string[]): boolean => scripts.some((script) => LIBRARY.test(script))
+export const needsLibrary = (scripts: readonly Script[]): boolean => scripts.some(({ text }) => LIBRARY.test(text))
 
 /** What the folders have that can be created, but for what is `known`. */
 export function listedExtensions(path: string, known: readonly string[]): readonly ExtensionFiles[] {

@@ -24,12 +24,12 @@ interface Gathering {
   readonly extension: Oid
   /** Where their changes of the catalog begin. */
   readonly mark: number
-  /** What they have taken out of it. */
-  readonly released: Set<Oid>
+  /** What they have taken out of it, and by which change: an exception handler may have undone that since. */
+  readonly released: Map<Change, Oid>
 }
 const gatherings = new WeakMap<Ddl['editor'], Gathering>()
 
-const rowOf = ({ editor }: Editing, oid: Oid): ExtensionRow =>
+export const rowOf = ({ editor }: Editing, oid: Oid): ExtensionRow =>
   [...editor.extensions()].find((each) => each.oid === oid)!
 
 /** What `work` makes becomes the extension's. */
@@ -37,7 +37,7 @@ export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promis
   const { editor, session } = ddl
   const outer = gatherings.get(editor)
   session.runningExtension = extension
-  gatherings.set(editor, { extension, mark: editor.mark(), released: new Set() })
+  gatherings.set(editor, { extension, mark: editor.mark(), released: new Map() })
   try {
     await work()
     const row = rowOf(ddl, extension)
@@ -58,11 +58,11 @@ const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
 function gathered(ddl: Editing, extension: Oid, only?: Oid): Members {
   const gathering = gatherings.get(ddl.editor)
   if (gathering?.extension !== extension) return []
-  const changes = ddl.editor.changes.slice(gathering.mark).filter(({ oid }) => only === undefined || oid === only)
+  const all = ddl.editor.changes.slice(gathering.mark)
+  const released = new Set(all.map((change) => gathering.released.get(change)))
+  const changes = all.filter(({ oid }) => only === undefined || oid === only)
   const gone = goneIn(changes)
-  return changes
-    .filter(({ oid }) => !gone.has(oid) && !gathering.released.has(oid))
-    .flatMap((change) => memberOf(ddl, change))
+  return changes.filter(({ oid }) => !gone.has(oid) && !released.has(oid)).flatMap((change) => memberOf(ddl, change))
 }
 
 export const isMember = (ddl: Editing, extension: Oid, classOid: Oid, object: Oid): boolean =>
@@ -85,11 +85,11 @@ export async function changeMembers(ddl: Ddl, { oid }: ExtensionRow, node: Alter
     )
   if (object < FIRST_USER_OID || oid < FIRST_USER_OID)
     throw notSupported(`ALTER EXTENSION ${extension.name} with ${what}`, { detail: 'What is built in stays as it is.' })
-  if (node.action !== ADD) gatherings.get(ddl.editor)?.released.add(object)
   const others = members.filter((each) => each.classOid !== classOid || each.object !== object)
   const next = node.action === ADD ? [...others, { classOid, object }] : others
   const dumped = extension.dumped?.filter(({ relation }) => relation !== object)
   ddl.editor.put('extension', { ...extension, ...(next.length > 0 && { members: next }), ...(dumped && { dumped }) })
+  if (node.action !== ADD) gatherings.get(ddl.editor)?.released.set(ddl.editor.changes.at(-1)!, object)
   const fn = classOid === CLASS.function ? ddl.editor.function(object) : undefined
   if (fn?.extension === undefined) return
   const { extension: _, ...free } = fn

@@ -2,7 +2,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import type { ExtensionFiles } from '../../catalog/extensions/extension-files.ts'
+import type { ExtensionFiles, Script } from '../../catalog/extensions/extension-files.ts'
 import { quoteIdentifier } from '../../catalog/names.ts'
 import type { Change } from '../../catalog/store/editor.ts'
 import { parseQuery } from '../../parser/parser.ts'
@@ -11,7 +11,7 @@ import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
 import { type Ddl, describe, roleOf } from '../context.ts'
-import { gatherMembers, isMember } from './extension-members.ts'
+import { gatherMembers, isMember, rowOf } from './extension-members.ts'
 
 /** Other lines that begin with a backslash are inside of strings. */
 const FOR_PSQL = /^\\(echo|(quit|p?set|unset)\b).*$/gm
@@ -21,38 +21,47 @@ export async function runScripts(
   extension: Oid,
   { name, isRelocatable, requires }: ExtensionFiles,
   schema: string,
-  scripts: readonly string[],
+  scripts: readonly Script[],
 ): Promise<void> {
   const { session, editor } = ddl
   const homes = requires.flatMap((required) => {
     const row = [...editor.extensions()].find((each) => each.name === required)
     return row === undefined || row.namespace === PG_CATALOG ? [] : [editor.namespace(row.namespace)!.name]
   })
-  const leave = session.settings.enter(
-    new Map([
-      ['search_path', [schema, ...homes, 'pg_temp'].map((each) => quoteIdentifier(each)).join(', ')],
-      ['client_min_messages', 'warning'],
-      ['check_function_bodies', 'off'],
-    ]),
-  )
-  const run = async (): Promise<void> => {
-    for (const script of scripts) {
-      const source = script
-        .replaceAll(FOR_PSQL, '')
-        .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
-        .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
-        .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
-      for (const { node, text } of await parseQuery(source)) {
-        const before = editor.mark()
-        await session.runner.runInside(makeStatement(node, text, source, []), [], silentSink(session, 'an extension'))
-        if (isReplacing(node)) checkReplaced(ddl, extension, name, editor.changes.slice(before))
-      }
+  const settings = new Map([
+    ['search_path', [schema, ...homes, 'pg_temp'].map((each) => quoteIdentifier(each)).join(', ')],
+    ['client_min_messages', 'warning'],
+    ['check_function_bodies', 'off'],
+  ])
+  const run = async (script: string): Promise<void> => {
+    const source = script
+      .replaceAll(FOR_PSQL, '')
+      .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
+      .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
+      .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
+    for (const { node, text } of await parseQuery(source)) {
+      if ('TransactionStmt' in node)
+        throw sqlError('0A000', 'transaction control statements are not allowed within an extension script')
+      const before = editor.mark()
+      await session.runner.runInside(makeStatement(node, text, source, []), [], silentSink(session, 'an extension'))
+      if (editor.own('extension', extension) === undefined)
+        throw sqlError('55000', `cannot drop extension "${name}" because it is being modified`)
+      if (isReplacing(node)) checkReplaced(ddl, extension, name, editor.changes.slice(before))
     }
   }
-  try {
-    await gatherMembers(ddl, extension, run)
-  } finally {
-    leave(true)
+  for (const { version, text } of scripts) {
+    const { isFixed: _, ...row } = rowOf(ddl, extension)
+    editor.put('extension', { ...row, version, ...(!isRelocatable && { isFixed: true }) })
+    const leave = session.settings.enter(settings)
+    const outer = session.aroundUtility
+    // Nor may a DO block or a procedure commit half of a script.
+    session.aroundUtility = { lines: [], callers: [], ...outer, isAtomic: true }
+    try {
+      await gatherMembers(ddl, extension, () => run(text))
+    } finally {
+      session.aroundUtility = outer
+      leave(true)
+    }
   }
 }
 

@@ -129,7 +129,6 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
     namespace: namespace.oid,
     version,
     ...(requires.length > 0 ? { requires } : {}),
-    ...(files?.isRelocatable === false && { isFixed: true }),
   }
   ddl.editor.put('extension', row)
   setComment(ddl, CLASS.extension, row.oid, 0, available.comment)
@@ -186,7 +185,6 @@ async function update(ddl: Ddl, row: ExtensionRow, wanted: string | undefined): 
       `extension "${row.name}" has no update path from version "${row.version}" to version "${version}"`,
     )
   const scripts = scriptsTo(files, row.version, version)
-  ddl.editor.put('extension', { ...row, version })
   await runScripts(ddl, row.oid, files, ddl.editor.namespace(row.namespace)!.name, scripts)
 }
 
