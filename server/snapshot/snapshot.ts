@@ -143,6 +143,11 @@ const dropLargeObjects = (database: Database): Promise<unknown> =>
   database.query('select lo_unlink(oid) from pg_largeobject_metadata')
 
 async function dropSchemas(database: Database): Promise<void> {
+  // A schema that belongs to an extension only goes with it.
+  const owners = await database.query<{ extname: string }>(
+    "select extname from pg_extension x join pg_depend on refobjid = x.oid where classid = 'pg_namespace'::regclass and deptype = 'e'",
+  )
+  for (const { extname } of owners) await database.execute(`drop extension if exists ${identifier(extname)} cascade`)
   const schemas = await database.query<{ nspname: string }>(
     "select nspname from pg_namespace where nspname !~ '^pg_' and nspname <> 'information_schema'",
   )
