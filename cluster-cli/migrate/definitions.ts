@@ -3,11 +3,18 @@
  * whose things are, who may use them, and policies. Read twice, the two readings also tell whether somebody has run DDL.
  */
 
+import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS, readTables, type Table, USERS } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
-import { runAll } from '../../server/transfer/import.ts'
-import { IS_USERS_ROUTINE, NOT_OF_EXTENSION, schemaOf, TRIGGER_STATES } from '../../server/transfer/schema.ts'
+import { runAll } from '../../server/transfer/run-all.ts'
+import {
+  type Extension,
+  IS_USERS_ROUTINE,
+  NOT_OF_EXTENSION,
+  schemaOf,
+  TRIGGER_STATES,
+} from '../../server/transfer/schema.ts'
 import { IS_SUPPORT, POLICY_SUPPORTS, SUPPORT_OWNERS } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { column } from './connections.ts'
@@ -18,6 +25,8 @@ export interface Definitions {
   readonly statements: readonly string[]
   /** By table, the number of its last column: one that is dropped and added again reads the same. Earlier releases noted none. */
   readonly lastColumns?: Readonly<Record<number, number>>
+  /** Earlier releases noted none. */
+  readonly extensions?: readonly Extension[]
 }
 
 const NAME = `format('%I.%I', nspname, relname)`
@@ -68,13 +77,13 @@ const RIGHTS = [
 ]
 
 export async function readDefinitions(client: pg.ClientBase): Promise<Definitions> {
-  const { before, after } = await schemaOf(client, [], true, false)
+  const { before, after, extensions = [] } = await schemaOf(client, [], true, false)
   const statements = [...before, ...after].filter((text) => !isOwn(text)).map(unfilled)
   for (const text of RIGHTS) statements.push(...(await column(client, text)))
   const text =
     'SELECT attrelid, max(attnum) FROM pg_attribute WHERE attrelid >= 16384 AND NOT attisdropped GROUP BY attrelid'
   const { rows } = await client.query<[number, number]>({ text, rowMode: 'array' })
-  return { tables: await readTables(client), statements, lastColumns: Object.fromEntries(rows) }
+  return { tables: await readTables(client), statements, extensions, lastColumns: Object.fromEntries(rows) }
 }
 
 /** Its query may fail while the tables are empty. `refreshViews` fills it. */
@@ -105,6 +114,8 @@ export function difference(then: Definitions, now: Definitions): string | undefi
   if (added !== undefined) return `it now has ${added.slice(0, 300)}`
   const gone = lacking(then.statements, now.statements)
   if (gone !== undefined) return `it no longer has ${gone.slice(0, 300)}`
+  const altered = then.extensions?.find((each) => !now.extensions?.some((other) => isDeepStrictEqual(each, other)))
+  if (altered !== undefined) return `the extension ${altered.name} has another version, or other members`
   const other = now.tables.find((table, place) => JSON.stringify(table) !== JSON.stringify(then.tables[place]))
   if (other !== undefined) return `the table ${nameOf(other)} was made anew, or has another replica identity`
   const renewed = then.lastColumns && now.tables.find(({ oid }) => then.lastColumns![oid] !== now.lastColumns![oid])
@@ -112,7 +123,9 @@ export function difference(then: Definitions, now: Definitions): string | undefi
 }
 
 export async function isEmpty(client: pg.ClientBase): Promise<boolean> {
-  const text = `SELECT FROM ${RELATIONS} UNION ALL SELECT FROM ${ROUTINES} UNION ALL SELECT FROM ${TYPES} LIMIT 1`
+  const text = `SELECT FROM ${RELATIONS} AND relkind NOT IN ('i', 'I', 'c') AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')}
+    UNION ALL SELECT FROM ${ROUTINES} UNION ALL SELECT FROM ${TYPES}
+      AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_type'::regclass AND objid = t.oid AND deptype = 'i') LIMIT 1`
   return (await client.query(text)).rowCount === 0
 }
 
@@ -128,6 +141,14 @@ export function databaseRights(client: pg.ClientBase, name: string, newName: str
 /** Partitioned ones too. */
 export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind IN ('r', 'p') ORDER BY c.oid`)
+
+/** Those that are in one of `schemaNames`, or own one. */
+export const extensionNames = (client: pg.ClientBase): Promise<string[]> =>
+  column(
+    client,
+    `SELECT quote_ident(extname) FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace
+    WHERE ${USERS} OR x.oid IN (SELECT refobjid FROM pg_depend WHERE classid = 'pg_namespace'::regclass AND deptype = 'e')`,
+  )
 
 export const schemaNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT quote_ident(nspname) FROM pg_namespace WHERE ${USERS}`)

@@ -28,6 +28,7 @@ const grantedIn = (catalog: string, acl: string): string =>
 /** `by`: the catalogs of what is carried, and takes along what it uses. */
 const notCarried = (by: string) => ({
   'large objects': 'pg_largeobject_metadata',
+  'tables that were put into pg_catalog': `pg_class WHERE oid >= 16384 AND relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`,
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
@@ -44,7 +45,7 @@ const notCarried = (by: string) => ({
   publications: `pg_publication WHERE NOT starts_with(pubname, '${OWN_SCHEMA}_')`,
   subscriptions: `pg_namespace WHERE nspname = '${SUBSCRIPTION_SCHEMA}' UNION ALL
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
-  'event triggers': 'pg_event_trigger',
+  'event triggers': made('pg_event_trigger'),
   'that columns are only inherited (their tables declare them too)': `${COLUMNS} AND relkind = 'r' AND NOT relispartition AND NOT attislocal AND NOT ${IS_MADE_AS_HEIR}`,
   'compression methods': `${COLUMNS} AND relkind IN ('r', 'p', 'm') AND attcompression <> ''`,
   'toast parameters': `${RELATIONS} AND reltoastrelid IN (SELECT oid FROM pg_class WHERE relkind = 't' AND reloptions IS NOT NULL)`,
@@ -52,7 +53,8 @@ const notCarried = (by: string) => ({
   'security labels': 'pg_seclabel',
   'grantors other than the owner': `${OBJECTS}, aclexplode(acl) WHERE grantor <> owner
     UNION ALL SELECT FROM ${COLUMNS} AND EXISTS (SELECT FROM aclexplode(attacl) WHERE grantor <> relowner)`,
-  'rights on built-in functions and tables': `${grantedIn('pg_proc', 'proacl')} UNION ALL SELECT FROM ${grantedIn('pg_class', 'relacl')}`,
+  'rights on built-in functions and tables': `${grantedIn('pg_proc', 'proacl')} UNION ALL SELECT FROM ${grantedIn('pg_class', 'relacl')}
+    AND o.oid NOT IN (SELECT c.oid FROM ${RELATIONS})`,
   'default privileges': 'pg_default_acl',
   'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
     AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,

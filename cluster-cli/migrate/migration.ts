@@ -16,13 +16,15 @@ import { Applier } from '../../server/transfer/changes/applier.ts'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
 import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
 import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
+import { prepareExtensions } from '../../server/transfer/extensions.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
-import { runAll } from '../../server/transfer/import.ts'
+import { runAll } from '../../server/transfer/run-all.ts'
 import { withoutKnownSupports } from '../../server/transfer/supports.ts'
 import { otherGenerated, otherOrder, withReason } from './computed.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
   difference,
+  extensionNames,
   finish,
   isEmpty,
   isForTheEnd,
@@ -117,6 +119,7 @@ export class Migration {
     if (this.#progress === undefined || this.phase === 'switched') return
     await this.source.release(this.#progress.name)
     await this.#to.query('BEGIN')
+    for (const name of await extensionNames(this.#to)) await this.#to.query(`DROP EXTENSION IF EXISTS ${name} CASCADE`)
     for (const schema of await schemaNames(this.#to)) await this.#to.query(`DROP SCHEMA ${schema} CASCADE`)
     await this.#to.query(`CREATE SCHEMA public AUTHORIZATION pg_database_owner; GRANT USAGE ON SCHEMA public TO PUBLIC;
       COMMENT ON SCHEMA public IS 'standard public schema'`)
@@ -169,11 +172,15 @@ export class Migration {
     await this.#lock(definitions.tables)
     if (this.phase === 'new') {
       await this.#to.query("BEGIN; SET LOCAL search_path = ''")
-      const lacking = await withoutKnownSupports(this.#to, definitions.statements)
+      const { extensions = [], statements } = definitions
+      const { remaining, closing, warnings } = await prepareExtensions(this.#to, extensions, statements)
+      const lacking = await withoutKnownSupports(this.#to, remaining(statements))
       await runAll(
         this.#to,
         lacking.filter((statement) => !isForTheEnd(statement)),
       )
+      await runAll(this.#to, closing)
+      for (const warning of warnings) say(warning)
       await this.#note({ phase: 'copying', definitions })
     } else {
       const changed = difference(this.#progress!.definitions, definitions)

@@ -9,11 +9,13 @@ import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
 import { withEarlyRelations } from './early.ts'
 import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
+import { prepareExtensions } from './extensions.ts'
 import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
-import { requireExported, runOne } from './from-files.ts'
+import { requireExported } from './from-files.ts'
 import { rowsFromJson } from './json-columns.ts'
 import { describeJsonLines } from './json-lines.ts'
 import { counting, type Progress } from './progress.ts'
+import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
 import { withoutKnownSupports } from './supports.ts'
 
@@ -27,16 +29,9 @@ export interface ImportOptions {
 export interface Imported {
   readonly tables: number
   readonly rows: number
-  /** For each file with more or fewer rows than the export wrote. No error: it may have been edited on purpose. */
+  /** For each extension of another version, and each file with more or fewer rows than the export wrote: it may have been edited on purpose. */
   readonly warnings?: readonly string[]
 }
-
-/**
- * What is not there yet may come with a later statement: undefined functions, tables, types, schemas, keys that a view groups by or
- * that ON CONFLICT needs, and the rows of a materialized view.
- */
-const MISSING = new Set(['42883', '42P01', '42704', '3F000', '42803', '42P10', '55000'])
-const isMissing = (error: unknown): boolean => MISSING.has((error as pg.DatabaseError).code ?? '')
 
 export async function importTables(
   client: pg.ClientBase,
@@ -54,17 +49,35 @@ export async function importTables(
     return counts
   }
   if (options.append !== true) await requireExported(options.from, schema)
-  const { waiting, counts } =
-    options.append === true ? { waiting: [], counts: await loadAll() } : await makeAndLoad(client, schema, loadAll)
-  progress.begin('keys and indexes')
-  await runAll(client, waiting)
+  const { counts, notes } =
+    options.append === true ? { counts: await loadAll(), notes: [] } : await restore(client, schema, loadAll, progress)
   progress.end()
-  const warnings = files.flatMap((file, i) => {
+  const changed = files.flatMap((file, i) => {
     const written = schema.rowCounts?.[basename(file)] ?? counts[i]
     return written === counts[i] ? [] : `${file} has changed: rows exported ${written}, imported ${counts[i]}`
   })
+  const warnings = [...notes, ...changed]
   const rows = counts.reduce((sum, count) => sum + count, 0)
   return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
+}
+
+async function restore(
+  client: pg.ClientBase,
+  schema: Schema,
+  loadAll: () => Promise<number[]>,
+  progress: Progress,
+): Promise<{ readonly counts: readonly number[]; readonly notes: readonly string[] }> {
+  const before = await withoutKnownSchemas(client, schema.before)
+  const { remaining, refreshes, closing, warnings } = await prepareExtensions(client, schema.extensions ?? [], [
+    ...before,
+    ...schema.after,
+  ])
+  const rest = { ...schema, before: remaining(before), after: [...refreshes, ...remaining(schema.after)] }
+  const { waiting, counts } = await makeAndLoad(client, rest, loadAll)
+  progress.begin('keys and indexes')
+  await runAll(client, waiting)
+  await runAll(client, closing)
+  return { counts, notes: warnings }
 }
 
 /** Where a table or a row needs what comes after the rows, begins again with that made early. */
@@ -94,7 +107,7 @@ const isView = (statement: string): boolean => statement.startsWith('CREATE VIEW
 
 /** Gives what is left for after the rows. A function that needs a view waits for it; for a column of a view's type, views come early. */
 async function makeTables(client: pg.ClientBase, { before, after }: Schema): Promise<readonly string[]> {
-  const lacking = await withoutKnownSupports(client, await withoutKnownSchemas(client, before), after)
+  const lacking = await withoutKnownSupports(client, before, after)
   const waiting = await runAll(client, lacking, () => true)
   if (waiting.every(isRoutine)) return [...after, ...waiting]
   const left = await runAll(client, [...waiting, ...after.filter(isView)], (each) => isRoutine(each) || isView(each))
@@ -172,36 +185,6 @@ async function withoutKnownSchemas(client: pg.ClientBase, statements: readonly s
   const text = "SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace"
   const known = new Set((await client.query<[string]>({ text, rowMode: 'array' })).rows.flat())
   return statements.filter((statement) => !known.has(statement))
-}
-
-/** In their order; those that lack something wait for the others. Gives those that still lack something, if they `canWait` longer. */
-export async function runAll(
-  client: pg.ClientBase,
-  statements: readonly string[],
-  canWait = (_statement: string): boolean => false,
-): Promise<readonly string[]> {
-  for (let rest = statements; rest.length > 0; ) {
-    const later: string[] = []
-    let failure: unknown
-    for (const statement of rest) {
-      await client.query('SAVEPOINT alopex_import')
-      try {
-        await runOne(client, statement)
-        await client.query('RELEASE alopex_import')
-      } catch (error) {
-        await client.query('ROLLBACK TO alopex_import')
-        if (!isMissing(error)) throw error
-        failure ??= error
-        later.push(statement)
-      }
-    }
-    if (later.length === rest.length) {
-      if (later.every(canWait)) return later
-      throw failure
-    }
-    rest = later
-  }
-  return []
 }
 
 async function load(client: pg.ClientBase, table: Table, file: string, progress: Progress): Promise<number> {

@@ -26,6 +26,16 @@ export interface Schema {
   readonly tables: readonly Table[]
   readonly before: readonly string[]
   readonly after: readonly string[]
+  /** Earlier releases wrote none. */
+  readonly extensions?: readonly Extension[]
+}
+/** Its members are listed only for a whole database, by their names as SQL spells them. */
+export interface Extension {
+  readonly name: string
+  readonly version: string
+  readonly schemas: readonly string[]
+  /** Those with contents. `kind`: as pg_class.relkind. */
+  readonly relations: readonly { readonly identity: string; readonly kind: string }[]
 }
 
 /** Whose objects are everybody's. */
@@ -78,6 +88,9 @@ const TYPE_ASKED = `($1::oid[] IS NULL OR t.oid IN (
 const TYPE_NAME = `format('%I.%I', nspname, typname)`
 export const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
   `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = '${catalog}'::regclass AND e.objid = ${oid} AND e.deptype = 'e')`
+const HAS_CONTENTS = `c.relkind IN ('r', 'p', 'm', 'S')`
+/** Of an extension's relations `c`, only those with contents (extensions.ts). */
+export const IS_CARRIED = `(${HAS_CONTENTS} OR ${NOT_OF_EXTENSION('pg_class', 'c.oid')})`
 const FROM_TYPES = `FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace WHERE nspname ${OWN} AND ${TYPE_ASKED} AND ${NOT_OF_EXTENSION('pg_type', 't.oid')}`
 /** Not those that an extension or a range type brings. */
 export const IS_USERS_ROUTINE = `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = 'pg_proc'::regclass AND e.objid = p.oid AND e.deptype IN ('e', 'i'))`
@@ -199,7 +212,7 @@ const ATTRIBUTES = [
 const comments = (catalog: string, objects: string): string =>
   `SELECT ${catalog === 'pg_class' ? 'o.oid,' : ''} format('COMMENT ON %s IS %L', name, description) FROM (${objects}) o (oid, name) JOIN pg_description ON objoid = o.oid
      WHERE classoid = '${catalog}'::regclass AND objsubid = 0 ORDER BY o.oid`
-const COMMENTED = `nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')} AND ${ASKED}`
+const COMMENTED = `nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND ${IS_CARRIED} AND ${ASKED}`
 
 /** Not those that a new database has anyway, which only their owner could write again. */
 const COMMENTS = [
@@ -266,6 +279,14 @@ export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${N
   FROM pg_trigger g JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace
   WHERE nspname ${OWN} AND relkind <> 'f' AND NOT tgisinternal AND relpersistence <> 't' AND $1::oid[] IS NULL
     AND tgenabled <> coalesce((SELECT above.tgenabled FROM pg_trigger above WHERE above.oid = g.tgparentid), 'O') ORDER BY tgparentid <> 0, g.oid`
+
+const membersIn = (catalog: string): string =>
+  `(SELECT objid FROM pg_depend WHERE classid = '${catalog}'::regclass AND refobjid = x.oid AND deptype = 'e')`
+const EXTENSIONS = `SELECT json_build_object('name', extname, 'version', extversion,
+    'schemas', ARRAY(SELECT quote_ident(nspname) FROM pg_namespace n WHERE $1::oid[] IS NULL AND n.oid IN ${membersIn('pg_namespace')} ORDER BY n.oid),
+    'relations', ARRAY(SELECT json_build_object('identity', ${NAME}, 'kind', relkind) ${FROM_TABLES}
+      WHERE $1::oid[] IS NULL AND nspname ${OWN} AND ${HAS_CONTENTS} AND c.oid IN ${membersIn('pg_class')} ORDER BY c.oid))::text
+  FROM pg_extension x WHERE extname <> 'plpgsql' ORDER BY x.oid`
 
 const ROWS = `SELECT c.oid, nspname AS schema, relname AS name, ARRAY(
     SELECT attname::text FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum) AS columns
@@ -350,7 +371,13 @@ async function readSchema(
     before = before.map((statement) => withStep(statement, sequence))
     after.push(sequence.setval)
   }
-  return { tables: tables.map(({ oid: _, ...table }) => table), before, after }
+  const extensions = (await read(EXTENSIONS)).map((text) => JSON.parse(text) as Extension)
+  return {
+    tables: tables.map(({ oid: _, ...table }) => table),
+    before,
+    after,
+    ...(extensions.length > 0 && { extensions }),
+  }
 }
 
 /** In the statement that makes it, because an import takes no ALTER SEQUENCE … INCREMENT. */

@@ -1,7 +1,7 @@
 /** What has to be known of a table to tell, and to apply, changes of its rows. */
 import type pg from 'pg'
 import { SUBSCRIPTION_SCHEMA } from '../../../sql/catalog/descriptors/subscription-schema.ts'
-import { NOT_OF_EXTENSION, OWN } from '../schema.ts'
+import { IS_CARRIED, OWN } from '../schema.ts'
 
 export interface Table {
   readonly oid: number
@@ -27,7 +27,7 @@ export const OWN_SCHEMA = 'alopex_migration'
 
 export const USERS = `nspname ${OWN} AND nspname NOT IN ('${OWN_SCHEMA}', '${SUBSCRIPTION_SCHEMA}')`
 export const RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-  WHERE ${USERS} AND relpersistence <> 't' AND ${NOT_OF_EXTENSION('pg_class', 'c.oid')}`
+  WHERE ${USERS} AND relpersistence <> 't' AND ${IS_CARRIED}`
 const COLUMNS = `FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND attgenerated = '' ORDER BY attnum`
 
 const TABLES = `SELECT c.oid, nspname AS schema, relname AS name,
