@@ -66,8 +66,8 @@ export function paced(x: Execution, pace: Pace, count: number, stretch: Stretch,
     return withInterludes(() => {
       while (stretch.at < count) {
         each(stretch.at)
+        stretch.calls?.finish()
         stretch.at++
-        stretch.calls?.clear()
         if (pace.over()) return stretch.at >= count
       }
       return true
@@ -77,6 +77,7 @@ export function paced(x: Execution, pace: Pace, count: number, stretch: Stretch,
       stretch.calls?.rewind()
       return false
     }
+    stretch.calls?.clear()
     stretch.failed = { error }
   } finally {
     x.mayPause = before
@@ -100,13 +101,16 @@ export function repeatable<T>(x: Execution, evaluate: (row: Row) => T, row: Row)
   x.mayPause = true
   context.retry = retry
   try {
-    return withInterludes(() => evaluate(row))
+    const value = withInterludes(() => evaluate(row))
+    retry.calls?.finish()
+    return value
   } catch (error) {
     if (error === SLICE_OVER) {
       retry.calls?.rewind()
       x.kept.set(evaluate, retry)
       return undefined
     }
+    retry.calls?.clear()
     throw error
   } finally {
     x.mayPause = before

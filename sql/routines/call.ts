@@ -6,22 +6,23 @@
 import { OwnWork, type Pause, SLICE_OVER } from '../executor/operator.ts'
 import { cannotWait, Suspend } from '../executor/suspend.ts'
 import type { Backend } from '../session/backend.ts'
-import { Calls } from '../types/calls.ts'
+import { type Callee, Calls } from '../types/calls.ts'
 import { lookUp, withInterludes } from '../types/deadline.ts'
 
 /** Yields what it waits for; returns its answer. */
 export type Answering = Generator<Pause, unknown, undefined>
 
 /** The answer of `start`, now or when the evaluation is repeated. */
-export function answered(session: Backend, start: () => Answering): unknown {
+export function answered(session: Backend, start: () => Answering, callee: Callee = 'query'): unknown {
   const { context } = session
   const { retry } = context
   const { mustAnswer } = session
   const calls = retry === undefined || mustAnswer ? undefined : (retry.calls ??= new Calls())
-  if (calls?.isKnown) return calls.take()
+  if (calls?.knows(callee)) return calls.take()
   if (retry === undefined && !mustAnswer) session.runner.beforeCall()
   const answering = (calls?.running as Answering | undefined) ?? start()
   if (calls !== undefined) {
+    calls.resume(answering)
     const { failure } = calls
     calls.running = calls.failure = undefined
     if (failure !== undefined) {
@@ -49,6 +50,7 @@ export function answered(session: Backend, start: () => Answering): unknown {
         continue
       }
       calls.running = answering
+      calls.stop(answering)
       session.stopped.add(answering)
       if (promise !== undefined)
         session.waits.await(promise, 'Lock', (error) => {

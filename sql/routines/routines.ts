@@ -51,19 +51,23 @@ export function callFunction(session: Backend, fn: Oid, call: CallInfo, args: re
   const isFresh = known?.statementTimestamp === statementTimestamp && known.settingChanges === settingChanges
   // It keeps its place among the calls of an evaluation that is repeated.
   if (isFresh && args.every((arg, i) => Object.is(arg, known.args[i])))
-    return answered(session, () => firstValue([known.value])) as Value
+    return answered(session, () => firstValue([known.value]), fn) as Value
   const value = called(session, fn, call, args)
   constantAnswers.set(call, { args, value, statementTimestamp, settingChanges: session.context.settingChanges })
   return value
 }
 
 const called = (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value =>
-  answered(session, () => {
-    const row = session.catalog.function(fn)
-    if (row?.language !== LANGUAGE.plpgsql) return firstValue(runFunction(session, fn, call, args))
-    checkExecute(session, row)
-    return inStretches(session, row, new PlpgsqlValue(session, row, call, args))
-  }) as Value
+  answered(
+    session,
+    () => {
+      const row = session.catalog.function(fn)
+      if (row?.language !== LANGUAGE.plpgsql) return firstValue(runFunction(session, fn, call, args))
+      checkExecute(session, row)
+      return inStretches(session, row, new PlpgsqlValue(session, row, call, args))
+    },
+    fn,
+  ) as Value
 
 function* firstValue(values: Iterable<Value | Pause>): Answering {
   for (const value of values) {

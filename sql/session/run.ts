@@ -191,7 +191,7 @@ export class Runner implements Runs {
     const { retry } = this.#session.context
     if (retry === undefined || this.#session.mustAnswer) return this.#suspensions.call(start, wait)
     const calls = (retry.calls ??= new Calls())
-    if (calls.isKnown) return calls.take()
+    if (calls.knows('wait')) return calls.take()
     const { failure } = calls
     calls.failure = undefined
     if (failure !== undefined) throw failure.error

@@ -8,7 +8,11 @@
  * themselves there. So does what reads the catalog or a setting, which such a function may have changed when it stops:
  *
  *     CASE WHEN to_regclass(name) IS NULL THEN create_table(name) END
+ *
+ * An evaluation that takes another way all the same fails: no call is left half done, and none gets another's answer.
  */
+import { type SqlError, sqlError } from './error.ts'
+
 export interface Retry {
   calls: Calls | undefined
 }
@@ -26,7 +30,22 @@ const READS_MAX = 1000
 const areAlike = (a: readonly unknown[], b: readonly unknown[]): boolean =>
   a.length === b.length && a.every((each, i) => Object.is(each, b[i]) || (each !== null && typeof each === 'object'))
 
+/** A function's OID, or the kind of what else has an answer. */
+export type Callee = number | 'draw' | 'wait' | 'query' | 'subquery'
+
+type Stopped = Generator<unknown, unknown, undefined>
+
+const strayed = (): SqlError =>
+  sqlError('0A000', 'cannot resume a function after a change to what its calling expression has read', {
+    detail: 'The expression was evaluated again after a pause, and no longer led to the same calls.',
+    hint: 'Call the function in a statement of its own.',
+  })
+
 export class Calls {
+  /** Of the results, then of the call that was given up. */
+  readonly #callees: Callee[] = []
+  /** Functions and subqueries that were given up in the middle. */
+  #stopped: Set<Stopped> | undefined
   readonly #results: unknown[] = []
   #next = 0
   readonly #reads: Read[] = []
@@ -38,6 +57,18 @@ export class Calls {
   /** Whether the next call has an answer from before: then `take` gives it. */
   get isKnown(): boolean {
     return this.#next < this.#results.length
+  }
+  /** Before each call: the same as `isKnown`. Throws 0A000 if another stood in its place. */
+  knows(callee: Callee): boolean {
+    if (!this.isKnown && this.running === undefined) this.#callees[this.#next] = callee
+    else if (this.#callees[this.#next] !== callee) throw strayed()
+    return this.isKnown
+  }
+  stop(work: Stopped): void {
+    this.#stopped = (this.#stopped ?? new Set()).add(work)
+  }
+  resume(work: Stopped): void {
+    this.#stopped?.delete(work)
   }
   take(): unknown {
     return this.#results[this.#next++]
@@ -68,9 +99,18 @@ export class Calls {
   rewind(): void {
     this.#next = this.#nextRead = 0
   }
-  /** It is done. */
+  /** It is done. Throws 0A000 if it has not come back to where it was given up. */
+  finish(): void {
+    const hasStrayed = this.running !== undefined || (this.#stopped?.size ?? 0) > 0
+    this.clear()
+    if (hasStrayed) throw strayed()
+  }
+  /** It is done, or has failed. */
   clear(): void {
+    if (this.#stopped !== undefined) for (const work of this.#stopped) work.return(undefined)
+    this.#stopped = this.running = this.failure = undefined
     this.#next = this.#nextRead = 0
+    while (this.#callees.length > 0) this.#callees.pop()
     while (this.#reads.length > 0) this.#reads.pop()
     // Setting the length would give the array's room away after every row.
     while (this.#results.length > 0) this.#results.pop()

@@ -200,7 +200,7 @@ function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
         const { retry } = call.context
         if (retry === undefined) return draw(...args)
         const calls = (retry.calls ??= new Calls())
-        if (calls.isKnown) return calls.take() as Value
+        if (calls.knows('draw')) return calls.take() as Value
         // It may wait for a lock itself: what it records for that is its own.
         const own = (calls.running as Retry | undefined) ?? { calls: undefined }
         calls.running = undefined

@@ -166,6 +166,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
     const goingOn = (asking ??= start())
     // What evaluates inside may itself stop only where it says so.
     const { retry, mustAnswer = false } = x.context
+    retry?.calls?.resume(goingOn)
     x.context.retry = undefined
     // Nobody would wait for what a function in it has stopped for.
     x.context.mustAnswer = mustAnswer || mustNotWait
@@ -188,6 +189,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
         let all = x.kept.get(ASKING) as Set<Asking<unknown>> | undefined
         if (all === undefined) x.kept.set(ASKING, (all = new Set()))
         all.add(goingOn)
+        if (retry !== undefined) (retry.calls ??= new Calls()).stop(goingOn)
         x.stoppedBy = value
         throw SLICE_OVER
       }
@@ -213,7 +215,7 @@ export function bindSubplan(site: SubplanSite, x: Execution): (left: Row) => Val
     const { retry } = x.context
     if (retry === undefined) return ask(left)
     const calls = (retry.calls ??= new Calls())
-    if (calls.isKnown) return calls.take() as Value
+    if (calls.knows('subquery')) return calls.take() as Value
     const answer = ask(left)
     calls.add(answer)
     return answer

@@ -271,7 +271,7 @@ function advance(frame: Frame): Stop {
       if (at === END) return undefined
       frame.at = at
       const next = instructions[at]!(frame)
-      frame.calls?.clear()
+      frame.calls?.finish()
       if (typeof next !== 'number') return next
       at = next
     }
