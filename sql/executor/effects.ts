@@ -49,6 +49,8 @@ export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(pl
 /** Whether evaluating an expression once more may give another value, or be noticed. */
 export const isVolatileExpression = (e: Expression, catalog: Catalog): boolean => acts(e, catalog, () => true)
 
+export const callsVolatileRoutine = (e: Expression, catalog: Catalog): boolean => acts(e, catalog, isRoutine)
+
 /** Whether running a plan once more may give another answer, or be noticed. */
 export const isVolatilePlan = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, () => true)
 

@@ -53,6 +53,8 @@ export class Calls {
   /** The call that was given up, to be gone on with; and what came of its wait when that failed. */
   running: unknown
   failure: { readonly error: unknown } | undefined
+  /** What set_config last gave each setting. */
+  settings: Map<string, string> | undefined
 
   /** Whether the next call has an answer from before: then `take` gives it. */
   get isKnown(): boolean {
@@ -108,7 +110,7 @@ export class Calls {
   /** It is done, or has failed. */
   clear(): void {
     if (this.#stopped !== undefined) for (const work of this.#stopped) work.return(undefined)
-    this.#stopped = this.running = this.failure = undefined
+    this.#stopped = this.running = this.failure = this.settings = undefined
     this.#next = this.#nextRead = 0
     while (this.#callees.length > 0) this.#callees.pop()
     while (this.#reads.length > 0) this.#reads.pop()

@@ -57,3 +57,17 @@ select array_agg(make() order by g) from generate_series(1, 1) g;
 `)
   expect(text).toContain('ERROR:  0A000: calling a function that runs DDL, LOCK')
 })
+
+test('a paused function that its expression does not return to is an error, and answers no other call', async () => {
+  const text = await answers(`set timezone = 'UTC';
+create function moved() returns int stable language plpgsql as $$ begin perform set_config('timezone', 'Asia/Tokyo', true); perform pg_sleep(0.01); return 1; end $$;
+create function other() returns int stable language plpgsql as $$ begin return 2; end $$;
+create table t as select timestamptz '2020-01-01 23:00+0' as at;
+select case when at::date = '2020-01-01' then moved() end from t;
+select case when at::date = '2020-01-01' then moved() end, other() from t;
+select case when at::date = '2020-01-01' then (select moved() from t u where u.at = t.at) end from t;
+do $$ declare at timestamptz = '2020-01-01 23:00+0'; r int; begin r = case when at::date = '2020-01-01' then moved() end; exception when feature_not_supported then raise notice 'got %', other(); end $$;
+`)
+  expect(text.match(/ERROR: {2}0A000: cannot resume a function/g)).toHaveLength(3)
+  expect(text).toContain('got 2')
+})

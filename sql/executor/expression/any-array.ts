@@ -15,7 +15,7 @@ import type { ArrayValue, Value } from '../../types/value.ts'
 import { sameHash } from '../hashing.ts'
 import type { Execution } from '../operator.ts'
 import { domainRules } from './domain.ts'
-import { bindCall, type Callable, type CallSite, callSite } from './functions.ts'
+import { alone, bindCall, type Callable, type CallSite, callSite } from './functions.ts'
 import { asArray } from './runtime.ts'
 
 type AnyArray = Extract<Expression, { kind: 'any-array' }>
@@ -145,7 +145,8 @@ export class ArrayTest {
       this.#settingChanges = this.#x.context.settingChanges
       this.#steady = undefined
     }
-    return (this.#steady ??= make())
+    // It serves later rows too, and so must not be made of what this one read before a pause.
+    return (this.#steady ??= alone(this.#x.context, make)())
   }
 
   test(left: Value, right: Value): boolean | null {

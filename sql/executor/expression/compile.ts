@@ -12,6 +12,7 @@ import type { CallContext } from '../../types/function.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { Compiled, CompiledPair, ExpressionEnv } from '../env.ts'
 import type { Execution, MutableRow } from '../operator.ts'
+import { withEarlierKept, withValuesKept } from './as-before.ts'
 import { domainRules } from './domain.ts'
 import { evaluate } from './evaluate.ts'
 import { bindDomain, CodeWriter, type GenerateOptions } from './generate.ts'
@@ -29,7 +30,8 @@ function lazily<T>(make: () => (x: Execution) => (row: Row) => T): Compiled<T> {
 }
 
 /** One value a row. */
-export function compileValue(e: Expression, env: ExpressionEnv): Compiled<Value> {
+export function compileValue(given: Expression, env: ExpressionEnv): Compiled<Value> {
+  const e = withValuesKept(given, env.catalog)
   if (e.kind === 'column') {
     const { index } = e
     return {
@@ -60,7 +62,8 @@ export function compileValue(e: Expression, env: ExpressionEnv): Compiled<Value>
 }
 
 /** A new row of values a row. */
-export function compileRow(expressions: readonly Expression[], env: ExpressionEnv): Compiled<MutableRow> {
+export function compileRow(given: readonly Expression[], env: ExpressionEnv): Compiled<MutableRow> {
+  const expressions = withEarlierKept(given, env.catalog)
   if (env.mode === 'once')
     return {
       bind(x) {
@@ -77,8 +80,9 @@ export function compileRow(expressions: readonly Expression[], env: ExpressionEn
 const ALWAYS = { bind: () => () => true }
 
 /** Whether a condition is true (not false, not NULL). */
-export function compilePredicate(e: Expression | undefined, env: ExpressionEnv): Compiled<boolean> {
-  if (e === undefined) return ALWAYS
+export function compilePredicate(given: Expression | undefined, env: ExpressionEnv): Compiled<boolean> {
+  if (given === undefined) return ALWAYS
+  const e = withValuesKept(given, env.catalog)
   if (env.mode === 'once')
     return {
       bind(x) {

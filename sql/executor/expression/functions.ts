@@ -64,7 +64,7 @@ export function callSite(
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
   const names = row.argTypes.map((type) => catalog.typeRow(type)?.name ?? String(type))
   return {
-    body: underCollation(catalog, row, args) ?? (readsCatalog(row, args) ? readOnce(row) : bodyOf(row)),
+    body: underCollation(catalog, row, args) ?? (mayChange(row, args) ? readOnce(row) : bodyOf(row)),
     strict: row.strict,
     signature: `${row.name}(${names.join(', ')})`,
     argTypes: args.map(typeGiven),
@@ -223,9 +223,10 @@ function drawnOnce(body: FunctionBody | undefined): FunctionBody | undefined {
 
 const OF_CATALOG = /^(pg_|has_|current_s|format_type$)|_description$/
 
-function readsCatalog(row: FunctionRow, args: readonly Typed[]): boolean {
+/** Asked again after a pause, it might answer otherwise, or act twice. */
+function mayChange(row: FunctionRow, args: readonly Typed[]): boolean {
   if (row.volatility === 'i' || isRunBySession(row)) return false
-  if (row.volatility === 'v') return row.name.endsWith('_size')
+  if (row.volatility === 'v') return row.name !== 'set_config' && !DRAWN.test(row.source)
   return (
     OF_CATALOG.test(row.name) || NAMING_TYPES.has(row.returnType) || args.some(({ type }) => NAMING_TYPES.has(type))
   )
@@ -233,11 +234,11 @@ function readsCatalog(row: FunctionRow, args: readonly Typed[]): boolean {
 
 function readOnce(row: FunctionRow): FunctionBody | undefined {
   const body = bodyOf(row)
-  if (body?.kind !== 'bound') return body
+  if (body === undefined || body.kind === 'set' || (body.kind === 'scalar' && row.volatility !== 'v')) return body
   return {
     kind: 'bound',
     bind(call) {
-      const look = body.bind(call) as unknown as Callable
+      const look = (body.kind === 'scalar' ? body.run : body.bind(call)) as unknown as Callable
       return (...args: Value[]) => {
         const { retry } = call.context
         return retry === undefined ? look(...args) : (retry.calls ??= new Calls()).read(row.oid, args, look)

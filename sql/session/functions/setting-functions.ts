@@ -1,4 +1,5 @@
 /** current_setting, set_config, pg_settings, and the session's prepared statements and cursors (manual 9.27.1, 54). */
+import { Calls } from '../../types/calls.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import { float4ToText } from '../../types/number/float-text.ts'
@@ -17,8 +18,7 @@ export const SETTING_FUNCTIONS: FunctionTable = {
   ),
   set_config_by_name: ofSession((session, name: string | null, value: string | null, local: boolean | null) => {
     if (name === null) throw sqlError('22004', 'SET requires parameter name')
-    setByName(session, name, value ?? undefined, local === true)
-    return showByName(session, name)
+    return setConfig(session, name, value ?? undefined, local === true)
   }),
   // pg_trgm's.
   set_limit: ofSession((session, limit: number) => {
@@ -30,6 +30,19 @@ export const SETTING_FUNCTIONS: FunctionTable = {
   ...rowsOfSession('show_all_file_settings', () => []),
   ...rowsOfSession('pg_prepared_statement', preparedRows),
   ...rowsOfSession('pg_cursor', cursorRows),
+}
+
+/** In a row that is evaluated again it acts again, unless that would undo what a paused function has set since. */
+function setConfig(session: Backend, name: string, value: string | undefined, local: boolean): string {
+  const { retry } = session.context
+  const calls = retry && (retry.calls ??= new Calls())
+  const key = name.toLowerCase()
+  const first = calls?.read<string, { shown?: string }>(setConfig, [key], () => ({})) ?? {}
+  if (first.shown !== undefined && calls?.settings?.get(key) !== showByName(session, name)) return first.shown
+  setByName(session, name, value, local)
+  const shown = showByName(session, name)
+  if (calls !== undefined) (calls.settings ??= new Map()).set(key, shown)
+  return (first.shown ??= shown)
 }
 
 function* settingRows(session: Backend): Iterable<readonly Value[]> {
