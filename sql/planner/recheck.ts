@@ -50,7 +50,10 @@ function questionsOf(query: Query, relations: readonly number[]): Questions {
     visit(item.right)
     const on = conjuncts(item.on).filter((e) => readsAny(e, changing))
     if (on.length === 0) return
-    const other = item.type === 'left' ? item.right : item.type === 'right' ? item.left : undefined
+    // The locked side of a full join is never padded, or the query would have been refused.
+    const keepsLeft =
+      item.type === 'full' ? relationsUnder(item.left).some((at) => changing.has(at)) : item.type === 'left'
+    const other = item.type === 'inner' ? undefined : keepsLeft ? item.right : item.left
     const below = other === undefined ? [] : relationsUnder(other)
     // MERGE looks for its target on the other side.
     if (other === undefined || below.some((relation) => relations.includes(relation))) {

@@ -13,7 +13,15 @@ import type { FromItem, OrderKey, Query, Relation, Target } from '../../plan/que
 import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { aheadOfGuards, callsVolatile, guardsFirst, isVolatile, withoutNullAlternatives } from '../conditions.ts'
+import {
+  aheadOfGuards,
+  callsVolatile,
+  conjuncts,
+  guardsFirst,
+  isVolatile,
+  rejectsNulls,
+  withoutNullAlternatives,
+} from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -25,7 +33,7 @@ import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OuterParam, OutputKey, QueryPlanner } from '../level.ts'
 import { passSlots } from '../outer.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
-import { partnersOf, planRecheck } from '../recheck.ts'
+import { partnersOf, planRecheck, relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { unitedPath } from '../scan/family.ts'
 import { functionRows, scanPaths, spellRow, wholeRowType } from '../scan/source.ts'
@@ -189,18 +197,24 @@ const splitAnd = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.fla
 const partsOver = (path: Path, e: Expression): Expression[] =>
   e.kind === 'and' && path.layout.find(e) < 0 ? e.args.flatMap((arg) => partsOver(path, arg)) : [e]
 
-/** A row that an outer join made up cannot be locked. */
-function refuseNullableLocks(query: Query): void {
+/** A row that an outer join made up cannot be locked. There is none where a condition `above` the join rejects its NULLs. */
+function refuseNullableLocks(level: Level, query: Query): void {
   const nullable = new Set<number>()
-  const visit = (item: FromItem, padded: boolean): void => {
-    if (item.kind === 'relation') {
-      if (padded) nullable.add(item.relation)
-      return
+  const visit = (item: FromItem, above: readonly Expression[]): void => {
+    if (item.kind === 'relation') return
+    for (const [side, padding] of [
+      [item.left, 'right'],
+      [item.right, 'left'],
+    ] as const) {
+      const relations = relationsUnder(side)
+      const isPadded =
+        (item.type === padding || item.type === 'full') &&
+        !above.some((e) => rejectsNulls(level, e, ({ relation }) => relations.includes(relation)))
+      if (isPadded) for (const relation of relations) nullable.add(relation)
+      else visit(side, item.type === 'inner' ? [...above, ...conjuncts(item.on)] : above)
     }
-    visit(item.left, padded || item.type === 'right' || item.type === 'full')
-    visit(item.right, padded || item.type === 'left' || item.type === 'full')
   }
-  for (const item of query.from) visit(item, false)
+  for (const item of query.from) visit(item, conjuncts(query.where))
   const lock = query.rowLocks.find(({ relation }) => nullable.has(relation))
   if (lock === undefined) return
   const name = { 'key-share': 'KEY SHARE', share: 'SHARE', 'no-key-update': 'NO KEY UPDATE', update: 'UPDATE' }[
@@ -243,7 +257,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     planQuery,
   )
   const keys = lockKeys(query)
-  if (keys.length > 0) refuseNullableLocks(query)
+  if (keys.length > 0) refuseNullableLocks(level, query)
   const { limit, offset } = lowerLimit(level, query)
   const grouped = isGrouped(query)
   const visible = query.targets.filter((target) => !target.junk)

@@ -1,0 +1,10 @@
+create table parent (id int primary key);
+create table child (id int primary key, code text);
+insert into parent values (1), (2);
+insert into child values (1, '7');
+create view coded as select id, code::int from child;
+select * from parent p left join coded c on c.id = p.id where c.id = 1 for update of c;
+select * from parent p left join coded c on c.id = p.id where c.code = 7 for update;
+select * from parent p full join child c on c.id = p.id join parent q on q.id = c.id for share of c;
+select * from parent p full join child c on c.id = p.id where c.id = 1 for update of p;
+select * from parent p left join child c on c.id = p.id where c.id = 1 or p.id = 2 for update of c;
