@@ -7,7 +7,7 @@
 import { oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite } from '../../plan/walk.ts'
+import { rewrite, some } from '../../plan/walk.ts'
 import { Calls } from '../../types/calls.ts'
 import { bound, install } from '../../types/function.ts'
 import type { Value } from '../../types/value.ts'
@@ -23,28 +23,35 @@ export function withEarlierKept(list: readonly Expression[], catalog: Catalog): 
   return keptBefore(
     last,
     list.map((e) => keptInside(e, catalog)),
+    catalog,
   )
 }
 
 const keptInside = (whole: Expression, catalog: Catalog): Expression =>
   rewrite(whole, (e) => {
-    if (e.kind === 'case') return { ...e, whens: e.whens.map((arm) => ({ ...arm, when: asBefore(arm.when) })) }
+    if (e.kind === 'case') return { ...e, whens: e.whens.map((arm) => ({ ...arm, when: asBefore(arm.when, catalog) })) }
     const isBranching = e.kind === 'and' || e.kind === 'or' || e.kind === 'coalesce'
     if (isBranching || (e.kind === 'call' && e.operator !== undefined && callsVolatileRoutine(e.args.at(-1)!, catalog)))
-      return { ...e, args: keptBefore(e.args.length - 1, e.args) }
+      return { ...e, args: keptBefore(e.args.length - 1, e.args, catalog) }
     return e
   })
 
-const keptBefore = (end: number, list: readonly Expression[]): Expression[] =>
-  list.map((e, i) => (i < end ? asBefore(e) : e))
+const keptBefore = (end: number, list: readonly Expression[], catalog: Catalog): Expression[] =>
+  list.map((e, i) => (i < end ? asBefore(e, catalog) : e))
 
 /** It lends its signature: any type, and not strict. */
 const NUM_NULLS = oid(438)
 
-function asBefore(e: Expression): Expression {
-  if (e.kind === 'column' || e.kind === 'const' || e.kind === 'case-test') return e
+const PLAIN: ReadonlySet<Expression['kind']> = new Set(['column', 'const', 'param', 'not', 'is-null', 'relabel'])
+const mayChange = (e: Expression, catalog: Catalog): boolean =>
+  some(e, (node) =>
+    node.kind === 'call' ? catalog.function(node.function)?.volatility !== 'i' : !PLAIN.has(node.kind),
+  )
+
+function asBefore(e: Expression, catalog: Catalog): Expression {
+  if (e.kind === 'case-test' || !mayChange(e, catalog)) return e
   // A filter has to see its conditions, to stop at a NULL.
-  if (e.kind === 'and') return { ...e, args: e.args.map(asBefore) }
+  if (e.kind === 'and') return { ...e, args: e.args.map((arg) => asBefore(arg, catalog)) }
   const { type, typmod } = e
   return {
     kind: 'call',
