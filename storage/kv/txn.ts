@@ -697,6 +697,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     ;(this.#removals ??= []).push({ span, write })
   }
 
+  hasWrittenIn({ from, to }: KeySpan): boolean {
+    return this.#writes?.anyIn(from, to, false) === true
+  }
+
   #buffer(): WriteBuffer {
     this.#checkActive()
     return (this.#writes ??= this.#store.takeBuffer())

@@ -91,6 +91,8 @@ export class Vacuum {
   #cancel: (() => void) | undefined
   #isClosed = false
   cleanings = 0
+  /** An open transaction may have entries for an index that was dropped concurrently: they would stay for ever. */
+  isStillWritten: (span: KeySpan) => boolean = () => false
 
   /** `failed` hears of an error that background work met. */
   constructor(engine: Engine, range: Range, clock: Clock, watermark: () => Timestamp, failed: (error: Error) => void) {
@@ -230,7 +232,7 @@ export class Vacuum {
     const removed: Removal[] = []
     for (let i = 0; i < this.#removals.length; ) {
       const removal = this.#removals[i]!
-      if (removal.at > watermark || this.#hasToDiscard(removal)) {
+      if (removal.at > watermark || this.isStillWritten(removal.span) || this.#hasToDiscard(removal)) {
         i++
         continue
       }

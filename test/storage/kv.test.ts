@@ -159,6 +159,22 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     await engine.close()
   })
 
+  test('a dropped span takes along what a transaction had written there and commits later', async () => {
+    const engine = STORES[name]!().open()
+    const kv = await open(engine)
+    const writer = begin(kv, { isolation: 'read-committed', pid: 2 })
+    writer.put(row(1), Buffer.from('late'))
+    const drop = begin(kv)
+    kv.scheduleRemoval(drop, SPAN)
+    await drop.commit()
+    writer.beginStatement()
+    await sleep(300)
+    await writer.commit()
+    await expect.poll(() => values(kv), { timeout: 10_000 }).toEqual([])
+    await kv.close()
+    await engine.close()
+  })
+
   test('a large commit that drops a span, removes rows and overwrites its own is whole after a restart', async () => {
     const store = STORES[name]!()
     let engine = store.open()
