@@ -118,7 +118,7 @@ export type FromItem =
       readonly alias: string | undefined
       /** Row-level security: asked before any other condition. The right side is NO_RELATION. */
       readonly security?: true
-      /** Planner: its one relation, where semijoins of this place may stand for its condition. */
+      /** Planner: its one relation, where semijoins of this place may stand for its condition; or INNER_JOINS (join.ts). */
       readonly place?: number
     }
 /** Stands for "one row of nothing" in a join tree, so that a condition on the other side alone has a place. */

@@ -40,7 +40,7 @@ export interface SemiJoin {
   /** `on` once more, with those of its EXISTS and IN as joins that ask about its own rows alone. */
   readonly nested?: { readonly semis: readonly SemiJoin[]; readonly on: readonly Expression[] }
   readonly nullAware: boolean
-  /** It is joined not after all of FROM, but to this relation alone. */
+  /** It is joined not after all of FROM, but to this relation alone, or at INNER_JOINS (join.ts). */
   readonly place?: number
 }
 
