@@ -22,6 +22,9 @@ export interface Catalog extends TypeLookup {
   readonly databaseOid: Oid
   readonly databaseName: string
 
+  /** Runs `work`. `holdsUnder`: whether another catalog answers all that it has asked in the same way. */
+  watching<T>(work: () => T): { readonly made: T; readonly holdsUnder: (other: Catalog) => boolean }
+
   namespace(oid: Oid): NamespaceRow | undefined
   namespaceByName(name: string): NamespaceRow | undefined
   namespaces(): Iterable<NamespaceRow>

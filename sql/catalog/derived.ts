@@ -1,6 +1,7 @@
 /**
  * What is worked out from a descriptor under one catalog is kept with that catalog, and goes with it. Kept with the descriptor, which
  * later catalogs share, it would hold its catalog alive, that one its dropped descriptors, and those theirs, back to the first.
+ * If binding or planning comes to use another such value, store/premises.ts has to know what it is made of.
  */
 import type { Catalog } from './catalog.ts'
 

@@ -521,5 +521,4 @@ export interface PlannedStatement {
   /** Of all these tables, in the order in which they are taken. */
   readonly locks: readonly TableLock[]
   readonly command: 'select' | 'insert' | 'update' | 'delete' | 'merge'
-  readonly catalogVersion: number
 }

@@ -64,7 +64,6 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     writes: [...shared.writes],
     locks: tableLocks(shared),
     command: query.replaces ?? query.command,
-    catalogVersion: catalog.version,
     isDistinctByKey: shared.isDistinctByKey === true,
   }
 }

@@ -21,6 +21,7 @@ import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
 import {
   bindContext,
+  carriedOver,
   fittedTo,
   hasSamePolicies,
   locksOf,
@@ -30,6 +31,7 @@ import {
   type Reading,
   refuseReadOnly,
   type Statement,
+  toLast,
 } from '../session/statement.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { sqlError } from '../types/error.ts'
@@ -102,14 +104,17 @@ function prepareStatement(
   call?: CallInfo,
 ): { readonly prepared: PreparedQuery; readonly result: RoutineResult } {
   const b = routineContext(session, row, statement.source, types, call?.collation)
-  let query: Query = bind(b, statement.node)
   let result: RoutineResult = { kind: 'void' }
-  if (returns !== undefined) {
-    const final = bindRoutineResult(b, row, types, returns, query, call?.columns)
-    query = final.query ?? query
-    result = final.result
-  }
-  return { prepared: planQuery(session, b, query, true), result }
+  const prepared = toLast(session, () => {
+    let query: Query = bind(b, statement.node)
+    if (returns !== undefined) {
+      const final = bindRoutineResult(b, row, types, returns, query, call?.columns)
+      query = final.query ?? query
+      result = final.result
+    }
+    return planQuery(session, b, query, true)
+  })
+  return { prepared, result }
 }
 
 function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], returns: Oid, call: CallInfo): Routine {
@@ -140,7 +145,11 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
       if (isLast) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
       return { statement, prepared: undefined }
     }
-    const ready = prepareStatement(session, row, statement, types, isLast ? returns : undefined, call)
+    const before = known?.row === row ? known.statements[i] : undefined
+    const carried = before?.statement.source === source && before.prepared && carriedOver(session, before.prepared)
+    const ready = carried
+      ? { prepared: carried, result: known!.result }
+      : prepareStatement(session, row, statement, types, isLast ? returns : undefined, call)
     const { query } = ready.prepared
     if (row.volatility !== 'v' && (query.command !== 'select' || ready.prepared.planned.writes.length > 0))
       throw sqlError(

@@ -1,6 +1,6 @@
 /**
- * A statement from text to something that can run. It is kept (statement-cache.ts); what was bound to an older catalog is bound
- * anew when it is next used.
+ * A statement from text to something that can run. It is kept (statement-cache.ts); under a newer catalog it is bound
+ * anew when it is next used, or only compiled anew if the change did not concern it (grounds.ts).
  *
  *     text → parse → bind → plan → compile        each step at most once while the catalog stays the same
  */
@@ -41,6 +41,7 @@ import type { Value } from '../types/value.ts'
 import { type Accesses, checkAccess, type ViewAccess, type Wanted } from './access.ts'
 import type { SessionContext } from './call-context.ts'
 import { Fitting, type Peek, peeksOf, variantOf } from './fitted-plans.ts'
+import { type Grounded, grounded } from './grounds.ts'
 import { withFunctionsInlined } from './inlining.ts'
 import { type LocksFor, partitionLocks } from './partition-locks.ts'
 import { type PointRead, pointRead } from './point.ts'
@@ -66,6 +67,7 @@ export interface PreparedQuery {
   readonly given: readonly Expression[]
   readonly fields: readonly Field[] | undefined
   readonly operator: Operator
+  readonly isRepeated: boolean
   /** The shortest way, for a look-up of one row. */
   readonly point: PointRead | undefined
   readonly parameterTypes: readonly Oid[]
@@ -234,16 +236,63 @@ export function prepareQuery(
     checkAllowed(host, known, known.query)
     return known
   }
-  const context = bindContext(host, statement.source, statement.givenTypes, !parameters, statement.reading)
-  if (statement.labels !== undefined) context.labels = new Map(statement.labels)
-  const b = statement.variables === undefined ? context : { ...context, variables: statement.variables }
-  return withInterludes(() => {
-    const query = bind(b, statement.node)
-    const prepared = planQuery(host, b, query, statement.uses++ > 0 || parameters, peek)
-    statement.prepared = prepared
-    if (prepared.isLarge) statement.forget?.()
-    return prepared
-  })
+  const make = (): PreparedQuery => {
+    const context = bindContext(host, statement.source, statement.givenTypes, !parameters, statement.reading)
+    if (statement.labels !== undefined) context.labels = new Map(statement.labels)
+    const b = statement.variables === undefined ? context : { ...context, variables: statement.variables }
+    return planQuery(host, b, bind(b, statement.node), statement.uses++ > 0 || parameters, peek)
+  }
+  // Most statements never see the catalog change, and are spared noting what they rest on.
+  const hasSeenChange = known !== undefined && known.catalogVersion !== host.catalog.version
+  const prepared = withInterludes(() => (hasSeenChange ? (carriedOver(host, known) ?? toLast(host, make)) : make()))
+  statement.prepared = prepared
+  if (prepared.isLarge) statement.forget?.()
+  return prepared
+}
+
+const grounds = new WeakMap<PreparedQuery, Grounded<PreparedQuery>['holds']>()
+
+/** `make` binds and plans a query, which `carriedOver` can then bring to later catalogs. */
+export function toLast(host: StatementHost, make: () => PreparedQuery): PreparedQuery {
+  const { made, holds } = grounded(host, make, tablesWeighed)
+  grounds.set(made, holds)
+  return made
+}
+
+export const tablesWeighed = ({ planned, point }: PreparedQuery): readonly Oid[] =>
+  point === undefined ? planned.reads : []
+
+/** The same plan under the present catalog; undefined: it has to be made anew. */
+export function carriedOver(host: StatementHost, known: PreparedQuery): PreparedQuery | undefined {
+  const holds = grounds.get(known)
+  const prepared = holds?.(host) ? compiledAnew(host, known) : undefined
+  if (prepared !== undefined) grounds.set(prepared, holds!)
+  return prepared
+}
+
+/** The same for a plan whose grounds are known to hold. Operators belong to the catalog that they were compiled under. */
+export function compiledAnew(host: StatementHost, known: PreparedQuery): PreparedQuery | undefined {
+  if (known.once || !hasSamePolicies(known, host)) return undefined
+  host.takeTurn?.()
+  const { catalog } = host
+  // Copies, since what others have compiled of a query or a plan is kept with it.
+  const query = { ...known.query }
+  const planned = { ...known.planned, plan: { ...known.planned.plan } }
+  const env = compileEnv(catalog, chooseMode(planned.plan, known.isRepeated))
+  const prepared: PreparedQuery = {
+    ...known,
+    query,
+    planned,
+    locksFor: known.locksFor && partitionLocks(catalog, planned, known.relationsUsed),
+    fields: known.fields && fieldsOf(catalog, query, outputColumns(query)),
+    operator: compilePlan(planned.plan, env),
+    point: known.point && pointRead(planned, env),
+    catalogVersion: catalog.version,
+  }
+  const [fitting, byKey] = [fittings.get(known), distinctByKey.get(known.planned.plan)]
+  if (fitting !== undefined) fittings.set(prepared, { ...fitting, recent: new RecentFits() })
+  if (byKey !== undefined) distinctByKey.set(planned.plan, byKey)
+  return prepared
 }
 
 /**
@@ -350,6 +399,7 @@ export function planQuery(
         ? undefined
         : fieldsOf(host.catalog, query, columns),
     operator: compilePlan(planned.plan, env),
+    isRepeated: repeated,
     point: calls === undefined ? pointRead(planned, env) : undefined,
     parameterTypes: parameterTypesIn(b),
     relationsUsed: b.relationsUsed,

@@ -7,15 +7,8 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { DescriptorKind, RelationRow } from '../catalog.ts'
 import { fromJson, toJson } from './codec.ts'
-import { Objects, type Reference, type RowOf } from './objects.ts'
+import { type Asked, lookUp, Objects, type Reference, type RowOf } from './objects.ts'
 import { CatalogView } from './view.ts'
-
-type Asked =
-  | readonly ['get', DescriptorKind, Oid]
-  | readonly ['named', DescriptorKind, string]
-  | readonly ['all' | 'count', DescriptorKind]
-  | readonly ['children' | 'referencing', Oid]
-  | readonly ['secured']
 
 export interface Question {
   readonly of: 'local' | 'shared'
@@ -29,25 +22,6 @@ export function mirrorOf(version: number, database: Oid, ask: (question: Questio
 
 export function answerOf(catalog: CatalogView, { of, asked }: Question): string {
   return JSON.stringify(toJson(lookUp(catalog.objects[of], asked)))
-}
-
-function lookUp(objects: Objects, asked: Asked): unknown {
-  switch (asked[0]) {
-    case 'get':
-      return objects.get(asked[1], asked[2])
-    case 'named':
-      return objects.named(asked[1], asked[2])
-    case 'all':
-      return [...objects.all(asked[1])]
-    case 'count':
-      return objects.count(asked[1])
-    case 'children':
-      return objects.children(asked[1])
-    case 'referencing':
-      return objects.referencing(asked[1])
-    case 'secured':
-      return objects.securedTables
-  }
 }
 
 /** Names and oids may come from rows: what is kept of them is bounded. */

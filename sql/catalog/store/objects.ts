@@ -103,6 +103,8 @@ export class Objects {
   #ruled: LayeredMap<Oid, RelationRow>
   /** Kinds whose maps belong to this object alone. */
   readonly #own = new Set<DescriptorKind>()
+  /** Hears each question but `count`, which only estimates ask (premises.ts). */
+  listener: ((...asked: Asked) => void) | undefined = undefined
 
   constructor(from?: Objects) {
     if (from === undefined) {
@@ -129,15 +131,18 @@ export class Objects {
   }
 
   get<K extends DescriptorKind>(kind: K, oid: Oid): RowOf[K] | undefined {
+    this.listener?.('get', kind, oid)
     return this.#kinds[kind].byOid.get(oid) as RowOf[K] | undefined
   }
 
   /** All of that name: one for most kinds, several for functions and operators. */
   named<K extends DescriptorKind>(kind: K, name: string): readonly RowOf[K][] {
+    this.listener?.('named', kind, name)
     return (this.#kinds[kind].byName.get(name) ?? NOTHING) as readonly RowOf[K][]
   }
 
   all<K extends DescriptorKind>(kind: K): Iterable<RowOf[K]> {
+    this.listener?.('all', kind)
     return this.#kinds[kind].byOid.values() as Iterable<RowOf[K]>
   }
 
@@ -152,6 +157,7 @@ export class Objects {
 
   /** How many tables have row-level security. */
   get securedTables(): number {
+    this.listener?.('secured')
     return this.#secured
   }
 
@@ -161,10 +167,12 @@ export class Objects {
   }
 
   referencing(table: Oid): readonly Reference[] {
+    this.listener?.('referencing', table)
     return this.#references.get(table) ?? NOTHING
   }
 
   children(parent: Oid): readonly RelationRow[] {
+    this.listener?.('children', parent)
     return this.#children.get(parent) ?? NOTHING
   }
 
@@ -233,3 +241,29 @@ export class Objects {
 }
 
 const emptyMaps = (): KindMaps => ({ byOid: new LayeredMap(), byName: new LayeredMap() })
+
+export type Asked =
+  | readonly ['get', DescriptorKind, Oid]
+  | readonly ['named', DescriptorKind, string]
+  | readonly ['all' | 'count', DescriptorKind]
+  | readonly ['children' | 'referencing', Oid]
+  | readonly ['secured']
+
+export function lookUp(objects: Objects, asked: Asked): unknown {
+  switch (asked[0]) {
+    case 'get':
+      return objects.get(asked[1], asked[2])
+    case 'named':
+      return objects.named(asked[1], asked[2])
+    case 'all':
+      return [...objects.all(asked[1])]
+    case 'count':
+      return objects.count(asked[1])
+    case 'children':
+      return objects.children(asked[1])
+    case 'referencing':
+      return objects.referencing(asked[1])
+    case 'secured':
+      return objects.securedTables
+  }
+}

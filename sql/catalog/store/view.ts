@@ -36,6 +36,7 @@ import { virtualRows, virtualSize } from '../system-tables/virtual.ts'
 import { behaviourOf } from '../types/behaviours.ts'
 import type { MapState } from './layered-map.ts'
 import { commentName, nextVersion, type Objects, qualified, type Reference, type RowOf } from './objects.ts'
+import { Premises } from './premises.ts'
 
 /** What came after a snapshot: the entries of an index, by its storage id, or the beginning of a partition's detach. */
 export type Unseen = number | `detach ${number}`
@@ -83,6 +84,25 @@ export class CatalogView implements Catalog {
   without(unread: ReadonlySet<Unseen>): CatalogView {
     const origin: CatalogOrigin = { newestType: (_, type) => this.newestType(type) }
     return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, origin, unread)
+  }
+
+  watching<T>(work: () => T): { readonly made: T; readonly holdsUnder: (other: Catalog) => boolean } {
+    const { version } = this
+    const [local, shared] = [new Premises(), new Premises()]
+    const made = local.gather(this.local, () => shared.gather(this.shared, work))
+    return {
+      made,
+      holdsUnder: CatalogView.#test(local, shared, version === this.version && this.#unread === undefined),
+    }
+  }
+  /** Apart, so that the test does not keep this catalog alive. */
+  static #test(local: Premises, shared: Premises, areComplete: boolean): (other: Catalog) => boolean {
+    return (other) =>
+      areComplete &&
+      other instanceof CatalogView &&
+      other.#unread === undefined &&
+      local.holdIn(other.local) &&
+      shared.holdIn(other.shared)
   }
 
   isLeftOut(partition: RelationRow): boolean {
@@ -163,6 +183,7 @@ export class CatalogView implements Catalog {
   }
 
   type(wanted: Oid): Type {
+    this.local.listener?.('get', 'type', wanted)
     let type = this.#types.get(wanted)
     if (type === undefined) {
       type = behaviourOf(wanted, this)
@@ -215,6 +236,7 @@ export class CatalogView implements Catalog {
   }
 
   btree(type: Oid): OrderOperators | undefined {
+    this.local.listener?.('get', 'type', type)
     if (this.#btree.has(type)) return this.#btree.get(type)
     const found = this.#findBtree(type)
     this.#btree.set(type, found)

@@ -28,7 +28,7 @@ const rules = new Derived<Oid, DomainRules | undefined>()
 
 /** Undefined for a type that is no domain, or one without rules. */
 export function domainRules(catalog: Catalog, type: Oid): DomainRules | undefined {
-  if (type < FIRST_DOMAIN) return undefined
+  if (type < FIRST_DOMAIN || catalog.typeRow(type)?.kind !== 'd') return undefined
   const known = rules.under(catalog)
   if (!known.has(type)) known.set(type, collect(catalog, type))
   return known.get(type)

@@ -31,7 +31,8 @@ import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Query } from '../../plan/query.ts'
 import { rewrite, some } from '../../plan/walk.ts'
 import type { Backend } from '../../session/backend.ts'
-import { hasSamePolicies, planQuery } from '../../session/statement.ts'
+import { type Grounded, grounded } from '../../session/grounds.ts'
+import { compiledAnew, hasSamePolicies, planQuery, tablesWeighed } from '../../session/statement.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
@@ -59,11 +60,15 @@ const OFTEN = 30
 interface Ready {
   readonly generation: Generation
   readonly watched: readonly Watched[]
+  /** Of all variables: that of a CASE takes the type of its value. */
+  readonly variableTypes: readonly Oid[]
   readonly type: Oid
   readonly typmod: number
   readonly evaluate: Evaluate
   /** Of an expression that is a query. */
   readonly planned?: Planned
+  /** Of any other, unless it has read the clock. */
+  readonly bound?: Expression | undefined
   /** Makes code for it; absent: it needs more than the values. */
   readonly often?: (() => OverValues) | undefined
   runs: number
@@ -129,6 +134,7 @@ function evaluator(
   finish: Finish,
 ): Evaluate {
   let ready: Ready | undefined
+  let holds: Grounded<Ready>['holds'] | undefined
   // Generated code over nothing but the call's values, and the generation that it was made in: the way of long loops.
   let quick: OverValues | undefined
   let quickIn: Generation | undefined
@@ -140,7 +146,10 @@ function evaluator(
       (ready.planned !== undefined && !hasSamePolicies(ready.planned.prepared, frame.session)) ||
       (ready.watched.length > 0 && !isAsBefore(ready.watched, frame.values))
     ) {
-      ready = prepare(frame, around, scope, fragment, finish)
+      const known =
+        ready !== undefined && hasSameVariables(frame, around, ready) && holds!(frame.session) ? ready : undefined
+      ready = known && carriedOver(frame, fragment, known)
+      if (ready === undefined) ({ made: ready, holds } = toLast(frame, around, scope, fragment, finish))
       type?.(ready)
     }
     if (ready.often !== undefined && ++ready.runs > OFTEN) {
@@ -151,14 +160,51 @@ function evaluator(
   }
 }
 
-function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fragment, finish: Finish): Ready {
+const toLast = (
+  frame: Frame,
+  around: Surroundings,
+  scope: Scope,
+  fragment: Fragment,
+  finish: Finish,
+): Grounded<Ready> =>
+  grounded(
+    frame.session,
+    () => prepare(frame, around, scope, fragment, finish),
+    ({ planned }) => (planned === undefined ? [] : tablesWeighed(planned.prepared)),
+  )
+
+const hasSameVariables = ({ values }: Frame, { variables }: Surroundings, { watched, variableTypes }: Ready): boolean =>
+  isAsBefore(watched, values) && variables.every(({ type }, slot) => type === variableTypes[slot])
+
+function carriedOver(frame: Frame, fragment: Fragment, known: Ready): Ready | undefined {
   const { session, generation } = frame
-  const source = `${SELECT}${fragment.text}`
-  const again = (at: Frame): Planned => prepare(at, around, scope, fragment, finish).planned!
+  const { planned, bound } = known
+  const made = preparing(frame, fragment, () => {
+    const prepared = planned && compiledAnew(session, planned.prepared)
+    return prepared === undefined ? bound && simple(session, bound) : running({ ...planned!, prepared })
+  })
+  return made && { ...known, ...made, often: known.often && made.often, generation, runs: 0 }
+}
+
+function preparing<T>({ session }: Frame, fragment: Fragment, work: () => T): T {
   // An evaluation that is repeated is not prepared again: the answers that it finds must be those of its own calls alone.
   const { retry } = session.context
   session.context.retry = undefined
   try {
+    return work()
+  } catch (error) {
+    throw inQuery(error, fragment, SELECT.length)
+  } finally {
+    session.context.retry = retry
+  }
+}
+
+function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fragment, finish: Finish): Ready {
+  const { session, generation } = frame
+  const source = `${SELECT}${fragment.text}`
+  const variableTypes = around.variables.map(({ type }) => type)
+  const again = planAgain(around, scope, fragment, finish)
+  return preparing(frame, fragment, () => {
     const node = parseExpression(fragment)
     const plain = plainExpression(node)
     const first = contextIn(frame, around, scope, source)
@@ -171,7 +217,8 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
       const ready = hasSubquery ? asQuery(frame, first.b, selecting(e), fragment, again) : simple(session, e)
       // What depends on a record's fields has to look at them each time.
       const often = watched.length === 0 ? ready.often : undefined
-      return { ...ready, generation, watched, type, typmod, often, runs: 0 }
+      const bound = hasSubquery || first.b.dependsOnClock ? undefined : e
+      return { ...ready, bound, generation, watched, variableTypes, type, typmod, often, runs: 0 }
     }
     // Aggregates, FROM and the like: a query of one column.
     const { b, variables } = contextIn(frame, around, scope, source)
@@ -186,17 +233,20 @@ function prepare(frame: Frame, around: Surroundings, scope: Scope, fragment: Fra
     return {
       generation,
       watched: variables.watched,
+      variableTypes,
       type,
       typmod,
       ...asQuery(frame, b, { ...whole, targets }, fragment, again),
       runs: 0,
     }
-  } catch (error) {
-    throw inQuery(error, fragment, SELECT.length)
-  } finally {
-    session.context.retry = retry
-  }
+  })
 }
+
+/** Apart, so that a plan does not keep its first call's values alive. */
+const planAgain =
+  (around: Surroundings, scope: Scope, fragment: Fragment, finish: Finish) =>
+  (frame: Frame): Planned =>
+    prepare(frame, around, scope, fragment, finish).planned!
 
 /** The expression itself, when there is nothing beside it: no FROM, no WHERE. */
 function plainExpression(node: Node): Node | undefined {
@@ -334,8 +384,10 @@ function asQuery(
   fragment: Fragment,
   again: (frame: Frame) => Planned,
 ): Pick<Ready, 'evaluate' | 'planned' | 'often'> {
-  const prepared = planQuery(frame.session, b, query, false)
-  const planned: Planned = { prepared, fragment, again }
+  return running({ prepared: planQuery(frame.session, b, query, false), fragment, again })
+}
+
+function running(planned: Planned): Pick<Ready, 'evaluate' | 'planned' | 'often'> {
   return { evaluate: (at) => afterCalls(at, answered(at.session, () => oneValue(at, planned)) as Value), planned }
 }
 

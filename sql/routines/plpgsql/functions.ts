@@ -16,6 +16,7 @@ import { typesOf } from '../../types/record/declared-fields.ts'
 import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
+import { KeptRoutines } from '../kept-routines.ts'
 import { scopeOf } from '../rights.ts'
 import { columnsOfValue, rowOf } from './assign.ts'
 import { generationOf } from './generation.ts'
@@ -32,34 +33,21 @@ import {
 } from './plpgsql.ts'
 import { attributesOf } from './scope.ts'
 
-interface Kept {
+interface Found<T> {
   readonly row: FunctionRow
   readonly version: number
-  readonly compiled: Compiled
+  readonly compiled: T
 }
-const kept = new WeakMap<Backend, Map<string, Kept>>()
-const KEPT_MAX = 500
-/** After so many new ones, those of other catalogs go: each holds its own alive. */
-const SWEPT_EVERY = 16
+const functions = new KeptRoutines<Compiled>()
 
-/** The body for these types; compiled anew after a change of the catalog, whose types its variables have. */
+/** The body for these types. */
 function compiledFor(session: Backend, row: FunctionRow, signature: Signature): Compiled {
-  let all = kept.get(session)
-  if (all === undefined) kept.set(session, (all = new Map()))
   const key = `${row.oid} ${signature.returnType} ${signature.allTypes.join()} ${signature.collation}`
-  const known = all.get(key)
-  const { version } = generationOf(session)
-  if (known !== undefined && known.row === row && known.version === version) return known.compiled
-  const compiled = compileFunction(session, row, signature)
-  if (all.size >= KEPT_MAX) all.clear()
-  all.set(key, { row, version, compiled })
-  if (known === undefined && all.size % SWEPT_EVERY === 0)
-    for (const [name, each] of all) if (each.version !== version) all.delete(name)
-  return compiled
+  return functions.get(session, row, key, () => compileFunction(session, row, signature))
 }
 
 /** What was found for a place that calls a function: it holds while the catalog does. */
-const sites = new WeakMap<CallInfo, Kept>()
+const sites = new WeakMap<CallInfo, Found<Compiled>>()
 function compiledAt(session: Backend, row: FunctionRow, call: CallInfo): Compiled {
   const known = sites.get(call)
   const { version } = generationOf(session)
@@ -164,8 +152,6 @@ function checkedFor(
 
 /** A trigger function made ready for one trigger and operation. */
 interface ReadyTrigger {
-  readonly row: FunctionRow
-  readonly version: number
   readonly compiled: Compiled
   readonly old: number
   readonly new: number
@@ -176,14 +162,22 @@ interface ReadyTrigger {
   readonly names: readonly string[]
   readonly transitions: Frame['transitions']
 }
-const triggers = new WeakMap<Backend, WeakMap<Occasion, ReadyTrigger>>()
+const triggers = new KeptRoutines<ReadyTrigger>()
+const occasions = new WeakMap<Backend, WeakMap<Occasion, Found<ReadyTrigger>>>()
 
-function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: TriggerEvent): ReadyTrigger {
-  let all = triggers.get(session)
-  if (all === undefined) triggers.set(session, (all = new WeakMap()))
-  const known = all.get(on)
+function readyTrigger(session: Backend, row: FunctionRow, event: TriggerEvent): ReadyTrigger {
+  let all = occasions.get(session)
+  if (all === undefined) occasions.set(session, (all = new WeakMap()))
+  const known = all.get(event.on)
   const { version } = generationOf(session)
-  if (known !== undefined && known.version === version && known.row === row) return known
+  if (known !== undefined && known.version === version && known.row === row) return known.compiled
+  const key = JSON.stringify([event.on, ...event.transitions.keys()])
+  const compiled = triggers.get(session, row, key, () => newTrigger(session, row, event))
+  all.set(event.on, { row, version, compiled })
+  return compiled
+}
+
+function newTrigger(session: Backend, row: FunctionRow, { on, transitions }: TriggerEvent): ReadyTrigger {
   const table = session.catalog.relation(on.table)!
   const { compiled, variables } = compileTrigger(session, row, table.rowType)
   const columns = table.columns.filter((column) => !column.dropped)
@@ -203,9 +197,7 @@ function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: T
   }
   for (const [name, { slot }] of variables.given) values[slot] = given[name]!
   const infos = columns.map((column) => columnInfo(column))
-  const ready: ReadyTrigger = {
-    row,
-    version,
+  return {
     compiled,
     old: variables.old.slot,
     new: variables.new.slot,
@@ -215,8 +207,6 @@ function readyTrigger(session: Backend, row: FunctionRow, { on, transitions }: T
     names: columns.map((column) => column.name),
     transitions: transitions.size === 0 ? undefined : new Map([...transitions.keys()].map((name) => [name, infos])),
   }
-  all.set(on, ready)
-  return ready
 }
 
 /** The row that a trigger function returns; undefined for NULL. Its variables never change a row that is given: they copy it. */
@@ -288,6 +278,8 @@ const systemValues = (event: TriggerEvent, row: 'old' | 'new'): Value[] =>
     : [...(event.versions?.[row] ?? VERSION_COLUMNS.map(() => 0)), event.on.table]
 const IN_A_STATEMENT = { isVolatile: true, isTop: false } as const
 
+const eventTriggers = new KeptRoutines<ReturnType<typeof compileEventTrigger>>()
+
 /** `event`, `tag`: TG_EVENT and TG_TAG. */
 export function* plpgsqlEventTrigger(
   session: Backend,
@@ -295,7 +287,7 @@ export function* plpgsqlEventTrigger(
   event: string,
   tag: string,
 ): Generator<Pause, void, undefined> {
-  const made = compileEventTrigger(session, row)
+  const made = eventTriggers.get(session, row, String(row.oid), () => compileEventTrigger(session, row))
   const frame = newFrame(session, made.compiled, [], true, false)
   frame.values[made.event.slot] = event
   frame.values[made.tag.slot] = tag

@@ -1,6 +1,6 @@
 /**
  * What a function's expressions and queries are prepared under: the catalog, the search path and the settings that literals
- * are read by. Each keeps the generation it was made in; when a call finds that it is another one, it makes them anew.
+ * are read by. Each keeps the generation it was made in; when a call finds that it is another one, it looks whether they still hold.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Backend } from '../../session/backend.ts'

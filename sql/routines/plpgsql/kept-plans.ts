@@ -9,7 +9,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Backend } from '../../session/backend.ts'
 import { shapeOf } from '../../session/lifting/shape.ts'
 import { filled } from '../../session/lifting/trial.ts'
-import { isCurrent, type PreparedQuery, prepareQuery, type Statement } from '../../session/statement.ts'
+import { carriedOver, isCurrent, type PreparedQuery, prepareQuery, type Statement } from '../../session/statement.ts'
 import type { Value } from '../../types/value.ts'
 
 /** Most texts that have their values written in never come again: they are not to push others' plans out. */
@@ -21,7 +21,7 @@ export function comesAgain(text: string): boolean {
   return false
 }
 
-const plannedFor = new WeakMap<PreparedQuery, string>()
+const plannedFor = new WeakMap<Statement, string>()
 
 const circumstances = ({ userOid, sizes }: Backend, { planned }: PreparedQuery): string =>
   `${userOid} ${planned.reads.map((table) => Math.clz32(sizes.rows(table))).join()}`
@@ -30,7 +30,7 @@ const circumstances = ({ userOid, sizes }: Backend, { planned }: PreparedQuery):
 const keyOf = (text: string): string => `\0${text}`
 
 export function keepPlan(session: Backend, text: string, statement: Statement): void {
-  plannedFor.set(statement.prepared!, circumstances(session, statement.prepared!))
+  plannedFor.set(statement, circumstances(session, statement.prepared!))
   session.path().cache.keepExtended(keyOf(text), statement.givenTypes, statement)
 }
 
@@ -57,8 +57,12 @@ export function keptPlan(
 function planOfText(session: Backend, text: string, types: readonly Oid[]): PreparedQuery | undefined {
   const statement = session.path().cache.extended(keyOf(text), types)
   const prepared = statement?.prepared
-  if (prepared === undefined || !isCurrent(session, statement!, prepared)) return undefined
-  return plannedFor.get(prepared) === circumstances(session, prepared)
-    ? prepareQuery(session, statement!, false)
-    : undefined
+  if (statement === undefined || prepared === undefined) return undefined
+  if (plannedFor.get(statement) !== circumstances(session, prepared)) return undefined
+  if (!isCurrent(session, statement, prepared)) {
+    const carried = carriedOver(session, prepared)
+    if (carried === undefined) return undefined
+    statement.prepared = carried
+  }
+  return prepareQuery(session, statement, false)
 }

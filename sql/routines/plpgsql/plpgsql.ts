@@ -45,7 +45,7 @@ export interface Signature {
 }
 
 const bodies = new WeakMap<FunctionRow, Body>()
-/** Every change of the catalog has a function compiled again; its text need not be read again. */
+/** A function is compiled for each session and choice of types; its text is read once. */
 export function bodyOf(session: Backend, row: FunctionRow): Body {
   const text = session.strings.ofBody(row)
   if (text !== row.body) return parseBody(text)

@@ -1,6 +1,6 @@
 /**
  * SQL inside PL/pgSQL: each statement is bound and planned when it is first run, with the variables in sight as parameters, and
- * kept while the catalog stays the same. It runs inside the statement that called the function, with a snapshot of its own when
+ * kept while what it rests on stays. It runs inside the statement that called the function, with a snapshot of its own when
  * the function is volatile.
  *
  *     prepare → lock the tables → snapshot → rows, and what they wait for
@@ -21,6 +21,7 @@ import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import {
   bindContext,
+  carriedOver,
   fittedTo,
   hasSamePolicies,
   isQueryNode,
@@ -30,6 +31,7 @@ import {
   planQuery,
   refuseReadOnly,
   type Statement,
+  toLast,
 } from '../../session/statement.ts'
 import { executeParameters, preparedStatement } from '../../session/utilities/prepare.ts'
 import { sqlError } from '../../types/error.ts'
@@ -94,15 +96,19 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
   let runs = 0
   const make = (frame: Frame): Ready => {
     renew(frame)
-    if (
-      ready !== undefined &&
-      generation === frame.generation &&
-      ('utility' in ready || hasSamePolicies(ready.prepared, frame.session)) &&
-      ++runs !== OFTEN &&
+    const known = ready !== undefined && 'prepared' in ready ? ready : undefined
+    const fits =
+      known !== undefined &&
+      hasSamePolicies(known.prepared, frame.session) &&
       (watched.length === 0 || isAsBefore(watched, frame.values))
-    )
-      return ready
+    if (fits && generation === frame.generation && ++runs !== OFTEN) return known
     try {
+      const carried = fits && generation !== frame.generation ? carriedOver(frame.session, known.prepared) : undefined
+      if (carried !== undefined) {
+        generation = frame.generation
+        ready = { ...known!, prepared: carried }
+        return ready
+      }
       const node = treeOf(fragment)
       if (!isQueryNode(node)) {
         const types = parameterTypes(around.variables, frame.values.length)
@@ -113,7 +119,7 @@ export function statement(around: Surroundings, scope: Scope, fragment: Fragment
       }
       const { b, variables } = contextIn(frame, around, scope, fragment.text)
       const made = makeStatement(node, fragment.text, fragment.text, b.parameters)
-      const prepared = planQuery(frame.session, b, bind(b, made.node), runs >= OFTEN)
+      const prepared = toLast(frame.session, () => planQuery(frame.session, b, bind(b, made.node), runs >= OFTEN))
       watched = variables.watched
       generation = frame.generation
       ready = { prepared, fragment, mentions: variables.mentions, again: make as (frame: Frame) => Planned }
@@ -162,7 +168,8 @@ export function* dynamic<F extends Asking>(
     const make = (): Planned<F> => {
       const b = { ...bindContext(frame.session, text, types, true), transitions: frame.transitions, ...records }
       const isKept = isShareable && parsed.length === 1 && comesAgain(text)
-      const prepared = planQuery(frame.session, b, bind(b, made.node), isKept)
+      const plan = () => planQuery(frame.session, b, bind(b, made.node), isKept)
+      const prepared = isKept ? toLast(frame.session, plan) : plan()
       if (isKept) keepPlan(frame.session, text, { ...made, prepared })
       return { prepared, fragment, again: make }
     }

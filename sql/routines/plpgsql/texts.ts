@@ -12,17 +12,18 @@ export interface Surroundings {
   readonly conflict: VariablesInSight['conflict'] | undefined
 }
 
-/** For binding a text under a call's variables. */
-/** How each text's literals were read when it ran first in the session: after a SET they mean what they meant. */
-const readings = new WeakMap<Surroundings, Map<string, Reading>>()
+/** How each text's literals were read when it ran first under this catalog: after a SET they mean what they meant. */
+const readings = new WeakMap<Surroundings, { readonly version: number; readonly known: Map<string, Reading> }>()
 function readingIn({ session }: Frame, around: Surroundings, source: string): Reading {
-  let known = readings.get(around)
-  if (known === undefined) readings.set(around, (known = new Map()))
+  const { version } = session.catalog
+  if (readings.get(around)?.version !== version) readings.set(around, { version, known: new Map() })
+  const { known } = readings.get(around)!
   let reading = known.get(source)
   if (reading === undefined) known.set(source, (reading = readingNow(session)))
   return reading
 }
 
+/** For binding a text under a call's variables. */
 export function contextIn(
   frame: Frame,
   around: Surroundings,

@@ -5,6 +5,7 @@
  *     once for a catalog    it binds to the tree that the text does, but for its parameters; nothing in its plan needs them as constants
  *     for each text         the literals can be read, what PostgreSQL computes of them beforehand does not fail, and the plan is short
  */
+
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
@@ -23,6 +24,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { SessionContext } from '../call-context.ts'
 import { isLong, isShortForAll, parametersIn, planNodesOf } from '../fitted-plans.ts'
+import { type Grounded, grounded } from '../grounds.ts'
 import {
   bindContext,
   hasVectorIndex,
@@ -126,11 +128,19 @@ export function needsNoTrial(host: StatementHost, lifted: Lifted, prepared: Prep
 
 function passes(host: StatementHost, lifted: Lifted): boolean {
   const { catalog } = host
-  let refused = withInterludes(() => changingMeaning(host, lifted))
+  let refused = withInterludes(() => changingMeaningNow(host, lifted))
   if (refused.length === 0) refused = neededAsConstants(catalog, lifted, prepareQuery(host, lifted.statement, true))
   if (refused.length === 0) triedAt.set(lifted, catalog.version)
   else lifted.pin(refused, catalog.version)
   return refused.length === 0
+}
+
+const meanings = new WeakMap<Lifted, Grounded<readonly LiftedSpot[]>>()
+function changingMeaningNow(host: StatementHost, lifted: Lifted): readonly LiftedSpot[] {
+  if (!triedAt.has(lifted)) return changingMeaning(host, lifted)
+  let known = meanings.get(lifted)
+  if (known?.holds(host) !== true) meanings.set(lifted, (known = grounded(host, () => changingMeaning(host, lifted))))
+  return known.made
 }
 
 function changingMeaning(host: StatementHost, { statement, written, spots }: Lifted): readonly LiftedSpot[] {
