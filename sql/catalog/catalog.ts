@@ -106,7 +106,7 @@ export interface Catalog extends TypeLookup {
   virtualSize(relation: Oid): number
 }
 
-/** `column` (an attribute number, of a type whose equal values are `===`) = `value` (not null). */
+/** `column` (an attribute number, of a type whose equal values are `===`) = `value` (not null), or an element of that array. */
 export interface VirtualLookup {
   readonly column: number
   readonly value: Value

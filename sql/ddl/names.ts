@@ -36,7 +36,7 @@ function cutBytes(text: string, bytes: number): string {
 }
 
 export function constraintNameTaken(catalog: Catalog, namespace: Oid, name: string): boolean {
-  for (const row of catalog.relations()) {
+  for (const row of catalog.ownAll('relation')) {
     if (row.namespace === namespace && row.constraints.some((constraint) => constraint.name === name)) return true
   }
   return false

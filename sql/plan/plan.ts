@@ -118,7 +118,7 @@ export type PlanNode =
     } & RowSource)
   /** The nearest rows by a vector index, see VectorScanPlan. */
   | ({ readonly kind: 'vector-scan' } & VectorScanPlan)
-  /** A system catalog: rows come from Catalog.virtualRows. `lookup`: rows whose column equals the value only (an optimisation; the filter still holds). */
+  /** A system catalog: rows come from Catalog.virtualRows. `lookup`: only rows whose column equals the value, or an element of it (an optimisation; the filter still holds). */
   | ({
       readonly kind: 'virtual-scan'
       readonly lookup: { readonly column: number; readonly value: Expression } | undefined

@@ -1,6 +1,8 @@
 /** Conditions taken apart and put together, and what they read: for every stage of planning. */
+
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow, OperatorRow } from '../catalog/catalog.ts'
+import { hasDomainRules } from '../catalog/types/domains.ts'
 import type { Expression } from '../plan/expression.ts'
 import { forEachChild, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
@@ -60,8 +62,7 @@ export function callsVolatile(level: Level, tree: unknown): boolean {
 export const neverFails = (catalog: Catalog, e: Expression, isTotal = isLeakproof): boolean =>
   !some(e, (node) => {
     if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
-    // A domain has checks.
-    if (node.kind === 'relabel') return catalog.baseType(node.type) !== node.type
+    if (node.kind === 'relabel') return hasDomainRules(catalog, node.type)
     return (node.kind !== 'call' && node.kind !== 'any-array') || !isTotal(catalog.function(node.function))
   })
 const isLeakproof = (row: FunctionRow | undefined): boolean => row?.leakproof === true

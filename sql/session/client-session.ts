@@ -46,7 +46,10 @@ export class ClientSession extends Backend implements Session {
     if (this.settings.hasOwnValues) return 'changed settings'
     if (this.portals.named.size > 0) return 'an open cursor'
     if (this.onDiscard.length > 0) return 'a LISTEN'
-    if (tempNamespace !== 0 && [...this.catalog.relations()].some(({ namespace }) => namespace === tempNamespace))
+    if (
+      tempNamespace !== 0 &&
+      [...this.catalog.ownAll('relation')].some(({ namespace }) => namespace === tempNamespace)
+    )
       return 'a temporary table'
     this.mayHoldLocks &&= this.kv.locks().some(({ pid }) => pid === this.pid)
     return this.mayHoldLocks ? 'an advisory lock' : undefined

@@ -7,6 +7,7 @@ import { RecordValue, type Value } from '../../types/value.ts'
 import { columnOf, dataTable, type FieldReader, fields, reader } from '../builtin/tsv.ts'
 import type { ColumnRow, RelationRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
+import { findPart } from '../descriptors/holders.ts'
 import { NAMED, NAMED_KINDS, namedByOid, shownNamed } from '../descriptors/named-objects.ts'
 import { seenSchema } from '../extensions/extension-home.ts'
 import {
@@ -19,7 +20,6 @@ import {
   relationName,
 } from '../names.ts'
 import { grantableColumn } from '../privileges/column-grants.ts'
-import { defaultOid } from '../system-tables/virtual-relations.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import {
   findConstraint,
@@ -84,16 +84,14 @@ function describeStatistics(c: CatalogCallContext, wanted: number) {
 }
 
 function describePolicy(c: CatalogCallContext, object: Oid) {
-  for (const table of c.catalog.relations()) {
-    const policy = table.policies?.find((each) => each.oid === object)
-    if (policy !== undefined)
-      return {
-        text: `policy ${policy.name} on ${relationText(c, table)}`,
-        type: 'policy',
-        identity: `${quoteIdentifier(policy.name)} on ${qualify(c, table.namespace, table.name)}`,
-      }
+  const found = findPart(c.catalog, 'policy', object)
+  if (found === undefined) return undefined
+  const { table, part: policy } = found
+  return {
+    text: `policy ${policy.name} on ${relationText(c, table)}`,
+    type: 'policy',
+    identity: `${quoteIdentifier(policy.name)} on ${qualify(c, table.namespace, table.name)}`,
   }
-  return undefined
 }
 
 const qualify = (c: CatalogCallContext, namespace: Oid, name: string): string =>
@@ -461,11 +459,8 @@ export function findDefault(
   c: CatalogCallContext,
   object: Oid,
 ): { readonly row: RelationRow; readonly column: ColumnRow } | undefined {
-  for (const row of c.catalog.relations()) {
-    for (const column of row.columns)
-      if (column.default !== undefined && defaultOid(row.oid, column.number) === object) return { row, column }
-  }
-  return undefined
+  const found = findPart(c.catalog, 'default', object)
+  return found && { row: found.table, column: found.part.column }
 }
 function describeDefault(c: CatalogCallContext, object: Oid): Described | undefined {
   const found = findDefault(c, object)

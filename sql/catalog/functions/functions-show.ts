@@ -1,4 +1,5 @@
 /** Functions that print what the catalog holds: format_type, pg_get_*def, sizes, comments, keywords, encodings. */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sqlError } from '../../types/error.ts'
@@ -9,8 +10,9 @@ import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
 import { supportFunction } from '../builtin/builtin.ts'
 import { INDEX_PROPERTIES, METHOD_PROPERTIES } from '../builtin/index-methods.ts'
 import { dataTable, fields } from '../builtin/tsv.ts'
-import type { Catalog, ConstraintRow, FunctionRow, RelationRow, TriggerRow } from '../catalog.ts'
-import { isKeyTrigger, keyTriggersOf } from '../descriptors/key-triggers.ts'
+import type { FunctionRow, RelationRow } from '../catalog.ts'
+import { findPart } from '../descriptors/holders.ts'
+import { isKeyTrigger } from '../descriptors/key-triggers.ts'
 import { allExtensions } from '../extensions/available-extensions.ts'
 import { nameLookup } from '../lookup.ts'
 import { formatType, qualifiedRelationName, quoteIdentifier, quoteQualified, relationName } from '../names.ts'
@@ -47,23 +49,10 @@ function indexDefinition(c: CatalogCallContext, wanted: number, column: number, 
   return row?.index === undefined ? null : indexText(c, row, column, pretty)
 }
 
-interface FoundConstraint {
-  readonly table: RelationRow
-  readonly constraint: ConstraintRow
-}
-/** Tables' constraints by oid, of one version of a catalog. */
-const constraintIndexes = new WeakMap<Catalog, { version: number; byOid: ReadonlyMap<Oid, FoundConstraint> }>()
-
 /** By pg_constraint.oid: a table's. */
-export function findConstraint({ catalog }: CatalogCallContext, wanted: number): FoundConstraint | undefined {
-  let kept = constraintIndexes.get(catalog)
-  if (kept?.version !== catalog.version) {
-    const byOid = new Map<Oid, FoundConstraint>()
-    for (const table of catalog.relations())
-      for (const constraint of table.constraints) byOid.set(constraint.oid, { table, constraint })
-    constraintIndexes.set(catalog, (kept = { version: catalog.version, byOid }))
-  }
-  return kept.byOid.get(oid(wanted))
+export function findConstraint({ catalog }: CatalogCallContext, wanted: number) {
+  const found = findPart(catalog, 'constraint', wanted)
+  return found && { table: found.table, constraint: found.part }
 }
 function constraintDefinition(c: CatalogCallContext, wanted: number, pretty: boolean): Value {
   const found = findConstraint(c, wanted)
@@ -97,11 +86,8 @@ function expression(c: CatalogCallContext, text: string, relation: number, prett
 }
 
 export function statisticsObject(c: CatalogCallContext, wanted: number) {
-  for (const table of c.catalog.relations()) {
-    const object = table.statisticsObjects?.find((each) => each.oid === wanted)
-    if (object !== undefined) return { table, object }
-  }
-  return undefined
+  const found = findPart(c.catalog, 'statistics', wanted)
+  return found && { table: found.table, object: found.part }
 }
 
 const STATISTICS_KINDS = { d: 'ndistinct', f: 'dependencies', m: 'mcv' } as const
@@ -244,7 +230,7 @@ function serialSequence(c: CatalogCallContext, table: string, column: string): V
   const row = named(c, table)
   const number = row.columns.find((each) => each.name === column && !each.dropped)?.number
   if (number === undefined) throw sqlError('42703', `column "${column}" of relation "${row.name}" does not exist`)
-  for (const sequence of c.catalog.relations()) {
+  for (const sequence of c.catalog.ownAll('relation')) {
     const owner = sequence.sequence?.ownedBy
     if (owner?.table === row.oid && owner.column === number) return qualifiedRelationName(c, sequence)
   }
@@ -577,21 +563,14 @@ const NAME_ARRAY = oid(1003)
 
 /** By pg_trigger.oid. */
 export function findTrigger(c: CatalogCallContext, wanted: number) {
-  for (const table of c.catalog.relations()) {
-    const triggers = isKeyTrigger(wanted) ? keyTriggersOf(c.catalog, table) : table.triggers
-    const trigger: TriggerRow | undefined = triggers?.find((each) => each.oid === wanted)
-    if (trigger !== undefined) return { table, trigger }
-  }
-  return undefined
+  const found = findPart(c.catalog, isKeyTrigger(wanted) ? 'key-trigger' : 'trigger', wanted)
+  return found && { table: found.table, trigger: found.part }
 }
 
 /** By pg_constraint.oid: a constraint trigger. */
 export function findConstraintTrigger(c: CatalogCallContext, wanted: number) {
-  for (const table of c.catalog.relations()) {
-    const trigger = table.triggers?.find((each) => each.constraint?.oid === wanted)
-    if (trigger !== undefined) return { table, trigger }
-  }
-  return undefined
+  const found = findPart(c.catalog, 'constraint-trigger', wanted)
+  return found && { table: found.table, trigger: found.part.trigger }
 }
 
 function triggerDefinition(c: CatalogCallContext, wanted: number, pretty: boolean): Value {
@@ -613,9 +592,7 @@ function triggerDefinition(c: CatalogCallContext, wanted: number, pretty: boolea
 export function ruleOwner(c: CatalogCallContext, rule: Oid): RelationRow | undefined {
   const line = dataTable('pg_rewrite').lines.find((each) => each.startsWith(`${rule}\t`))
   const row = c.catalog.relation(line === undefined ? rule : oid(Number(fields(line)[2])))
-  if (row?.view !== undefined) return row
-  for (const each of c.catalog.relations()) if (each.rules?.some((own) => own.oid === rule)) return each
-  return undefined
+  return row?.view === undefined ? findPart(c.catalog, 'rule', rule)?.table : row
 }
 
 function ruleDefinition(c: CatalogCallContext, rule: number, pretty: boolean): Value {

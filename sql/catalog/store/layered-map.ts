@@ -19,6 +19,7 @@ export class LayeredMap<K, V extends object> {
   #size: number
   /** Kept until the next change. */
   #state: MapState<K> | undefined
+  #values: readonly V[] | undefined
 
   /** `from` must not be changed afterwards. */
   constructor(from?: LayeredMap<K, V>) {
@@ -45,14 +46,14 @@ export class LayeredMap<K, V extends object> {
 
   set(key: K, value: V): void {
     if (this.get(key) === undefined) this.#size++
-    this.#state = undefined
+    this.#state = this.#values = undefined
     this.#above.set(key, value)
   }
 
   delete(key: K): void {
     if (this.get(key) === undefined) return
     this.#size--
-    this.#state = undefined
+    this.#state = this.#values = undefined
     if (this.#below.has(key)) this.#above.set(key, GONE)
     else this.#above.delete(key)
   }
@@ -60,9 +61,10 @@ export class LayeredMap<K, V extends object> {
   /** In the order in which the keys came. */
   values(): Iterable<V> {
     if (this.#above.size === 0) return this.#below.values()
+    if (this.#values !== undefined) return this.#values
     const values: V[] = []
     this.#visit((_, value) => values.push(value))
-    return values
+    return (this.#values = values)
   }
 
   state(): MapState<K> {

@@ -37,6 +37,7 @@ class AskedObjects extends Objects {
   }
 
   #answer<T>(...asked: Asked): T {
+    this.listener?.(asked[0], asked[1], asked[2])
     const key = asked.join(' ')
     if (!this.#answers.has(key)) {
       if (this.#answers.size >= ANSWERS_MAX) this.#answers.clear()

@@ -104,7 +104,7 @@ export class Objects {
   /** Kinds whose maps belong to this object alone. */
   readonly #own = new Set<DescriptorKind>()
   /** Hears each question but `count`, which only estimates ask (premises.ts). */
-  listener: ((...asked: Asked) => void) | undefined = undefined
+  listener: ((question: Asked[0], subject?: Asked[1], key?: Asked[2]) => void) | undefined = undefined
 
   constructor(from?: Objects) {
     if (from === undefined) {

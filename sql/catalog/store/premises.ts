@@ -15,20 +15,28 @@ const FIRST_USER_OID = 16384
 const ALWAYS: readonly DescriptorKind[] = ['extension', 'cast', 'search-configuration', 'search-dictionary']
 
 export class Premises {
-  readonly #answers = new Map<string, readonly [asked: Asked, answer: unknown]>()
+  readonly #questions: Asked[] = []
+  readonly #answers: unknown[] = []
 
-  /** Adds what `work` asks. The objects must not change meanwhile. */
+  /** Notes what `work` asks. The objects must not change meanwhile. */
   gather<T>(objects: Objects, work: () => T): T {
     const outer = objects.listener
-    const questions = new Map<string, Asked>()
-    objects.listener = (...asked) => void questions.set(`${asked[0]} ${asked[1]} ${asked[2]}`, asked)
+    const seen: Record<string, Map<unknown, Set<unknown>>> = {}
+    objects.listener = (question, subject, key) => {
+      const subjects = (seen[question] ??= new Map())
+      let keys = subjects.get(subject)
+      if (keys === undefined) subjects.set(subject, (keys = new Set()))
+      if (keys.has(key)) return
+      keys.add(key)
+      this.#questions.push([question, subject, key] as Asked)
+    }
     try {
       const made = work()
       for (const kind of ALWAYS) objects.all(kind)
-      // The map grows on the way.
-      for (const [key, asked] of questions) {
+      // The list grows on the way.
+      for (const asked of this.#questions) {
         const answer = lookUp(objects, asked)
-        this.#answers.set(key, [asked, answer])
+        this.#answers.push(answer)
         if (answer !== undefined) askForParts(objects, asked, Array.isArray(answer) ? answer : [answer])
       }
       return made
@@ -38,9 +46,7 @@ export class Premises {
   }
 
   holdIn(objects: Objects): boolean {
-    for (const [asked, answer] of this.#answers.values())
-      if (!isSame(asked, answer, lookUp(objects, asked))) return false
-    return true
+    return this.#questions.every((asked, i) => isSame(asked, this.#answers[i], lookUp(objects, asked)))
   }
 }
 

@@ -414,12 +414,11 @@ export class CatalogView implements Catalog {
   }
 
   /** Descriptors first; a built-in row that a descriptor replaces is left out. */
-  *#both<K extends 'namespace' | 'relation' | 'type' | 'function' | 'operator'>(
+  #both<K extends 'namespace' | 'relation' | 'type' | 'function' | 'operator'>(
     kind: K,
     own: Iterable<RowOf[K]>,
   ): Iterable<RowOf[K]> {
-    for (const row of own) if (this.local.get(kind, row.oid) === undefined) yield row
-    yield* this.local.all(kind)
+    return [...own].filter((row) => this.local.get(kind, row.oid) === undefined).concat([...this.local.all(kind)])
   }
   #named<K extends 'function' | 'operator'>(kind: K, name: string, own: readonly RowOf[K][]): readonly RowOf[K][] {
     const added = this.local.named(kind, name)

@@ -7,6 +7,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { FunctionSource } from '../../plan/query.ts'
 import type { AggregateDefinition, FunctionRow, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
+import { defaultOid } from '../descriptors/holders.ts'
 import { keyTriggersOf } from '../descriptors/key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../descriptors/named-objects.ts'
 import { isMember, membersOf } from '../extensions/extension-home.ts'
@@ -14,8 +15,7 @@ import { isReferencedPart } from '../partitions/partitions.ts'
 import { grantableColumns } from '../privileges/column-grants.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
-import { defaultOid } from './virtual-relations.ts'
-import type { RowRecord, RowSource } from './virtual-source.ts'
+import type { NamedLookup, RowRecord, RowSource } from './virtual-source.ts'
 import { userRows } from './virtual-source.ts'
 
 /** Objects below this are PostgreSQL's own: nothing records that it needs them. */
@@ -235,12 +235,6 @@ export const DEPENDENT_KINDS = Object.keys(NEEDS) as readonly DependentKind[]
 export const needsOf = <K extends DependentKind>(view: CatalogView, kind: K, row: RowOf[K]): Iterable<Dependency> =>
   NEEDS[kind](view, row)
 
-/** Everything a user object needs. */
-function* dependencies(view: CatalogView): Iterable<Dependency> {
-  for (const kind of DEPENDENT_KINDS)
-    for (const row of userRows(view, kind, undefined)) yield* needsOf(view, kind, row as never)
-}
-
 function* typeDependencies(view: CatalogView, row: TypeRow): Iterable<Dependency> {
   const self = address(CLASS.type, row.oid)
   if (row.isArray) {
@@ -443,19 +437,29 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
   for (const to of others) yield { from: self, to, type: 'n' }
 }
 
-/** With those of foreign keys' triggers, which nothing has to drop. */
-function* shownDependencies(view: CatalogView): Iterable<Dependency> {
-  yield* dependencies(view)
-  for (const table of userRows(view, 'relation', undefined))
-    for (const { oid: object, key, parent } of keyTriggersOf(view, table)) {
-      const from = address(CLASS.trigger, object)
-      yield { from, to: address(CLASS.constraint, key.oid), type: 'i' }
-      if (parent !== undefined) yield* partOf(from, address(CLASS.trigger, parent), table.oid)
+/** With those of foreign keys' triggers and of built-in extensions' members, which nothing has to drop. */
+function* shownDependencies(view: CatalogView, lookup: NamedLookup | undefined): Iterable<Dependency> {
+  for (const kind of lookup === undefined ? DEPENDENT_KINDS : [lookup.column as DependentKind])
+    for (const row of userRows(view, kind, lookup, kind)) {
+      yield* needsOf(view, kind, row as never)
+      if (kind === 'relation') yield* keyTriggerDependencies(view, row as RelationRow)
+      if (kind !== 'extension') continue
+      for (const [classOid, object] of membersOf((row as RowOf['extension']).name))
+        yield { from: address(oid(classOid), oid(object)), to: address(CLASS.extension, row.oid), type: 'e' }
     }
 }
 
-function* dependRows(view: CatalogView): Iterable<RowRecord> {
-  for (const { from, to, type } of shownDependencies(view)) {
+function* keyTriggerDependencies(view: CatalogView, table: RelationRow): Iterable<Dependency> {
+  for (const { oid: object, key, parent } of keyTriggersOf(view, table)) {
+    const from = address(CLASS.trigger, object)
+    yield { from, to: address(CLASS.constraint, key.oid), type: 'i' }
+    if (parent !== undefined) yield* partOf(from, address(CLASS.trigger, parent), table.oid)
+  }
+}
+
+/** No column tells a row's descriptor: a lookup names its kind instead. */
+function* dependRows(view: CatalogView, lookup: NamedLookup | undefined): Iterable<RowRecord> {
+  for (const { from, to, type } of shownDependencies(view, lookup)) {
     yield {
       classid: from.classOid,
       objid: from.object,
@@ -465,10 +469,6 @@ function* dependRows(view: CatalogView): Iterable<RowRecord> {
       refobjsubid: to.sub,
       deptype: type,
     }
-  }
-  for (const extension of view.ownAll('extension')) {
-    const of = { refclassid: CLASS.extension, refobjid: extension.oid, refobjsubid: 0, deptype: 'e' }
-    for (const [classid, objid] of membersOf(extension.name)) yield { classid, objid, objsubid: 0, ...of }
   }
 }
 

@@ -3,6 +3,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import type { ColumnRow, ConstraintRow, ForeignKeyAction, RelationRow } from '../catalog.ts'
+import { defaultOid } from '../descriptors/holders.ts'
 import { type KeyTrigger, keyTriggersOf } from '../descriptors/key-triggers.ts'
 import type { NameScope } from '../names.ts'
 import { storedText, systemScope } from '../print/deparse.ts'
@@ -82,7 +83,9 @@ function relationKind(view: CatalogView, row: RelationRow): string {
 }
 
 function* inheritanceRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
-  for (const row of userRows(view, 'relation', lookup, 'inhrelid'))
+  const heirs =
+    lookup?.column === 'inhparent' ? view.children(lookup.value as Oid) : userRows(view, 'relation', lookup, 'inhrelid')
+  for (const row of heirs)
     for (const [i, parent] of (row.parents ?? []).entries())
       yield { inhrelid: row.oid, inhparent: parent, inhseqno: i + 1, inhdetachpending: row.detaching === true }
 }
@@ -263,9 +266,6 @@ function attribute(view: CatalogView, row: RelationRow, column: ColumnRow): read
       : ArrayValue.of([valueText(systemScope(view), column.type, column.missing.value)]),
   ]
 }
-
-/** pg_attrdef has an oid of its own a row: made from the column's. */
-export const defaultOid = (relation: Oid, column: number): number => (relation * 2048 + column) >>> 0
 
 function* defaultRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
   for (const row of userRows(view, 'relation', lookup, 'adrelid')) {
@@ -538,8 +538,8 @@ function* statisticRows(view: CatalogView, lookup: Parameters<RowSource>[1]): It
 /** pg_trigger.tgtype. */
 const TRIGGER_BITS = { row: 1, before: 2, insert: 4, delete: 8, update: 16, truncate: 32, instead: 64 } as const
 
-function* triggerRows(view: CatalogView): Iterable<RowRecord> {
-  for (const table of userRows(view, 'relation', undefined, 'oid'))
+function* triggerRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
+  for (const table of userRows(view, 'relation', lookup, 'tgrelid'))
     for (const trigger of [...(table.triggers ?? []), ...keyTriggersOf(view, table)]) {
       const key = 'key' in trigger ? (trigger as KeyTrigger).key : undefined
       const bits = trigger.operations.reduce((sum, operation) => sum + TRIGGER_BITS[operation], 0)
@@ -568,8 +568,8 @@ function* triggerRows(view: CatalogView): Iterable<RowRecord> {
     }
 }
 
-function* statisticsObjectRows(view: CatalogView): Iterable<RowRecord> {
-  for (const table of userRows(view, 'relation', undefined, 'oid'))
+function* statisticsObjectRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
+  for (const table of userRows(view, 'relation', lookup, 'stxrelid'))
     for (const object of table.statisticsObjects ?? [])
       yield {
         oid: object.oid,
@@ -585,8 +585,8 @@ function* statisticsObjectRows(view: CatalogView): Iterable<RowRecord> {
       }
 }
 
-function* policyRows(view: CatalogView): Iterable<RowRecord> {
-  for (const table of userRows(view, 'relation', undefined, 'oid')) {
+function* policyRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
+  for (const table of userRows(view, 'relation', lookup, 'polrelid')) {
     const text = (e: Expression | undefined) => (e === undefined ? null : storedText(view, e, table))
     for (const policy of table.policies ?? [])
       yield {

@@ -2,7 +2,8 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { quoteIdent } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
-import type { Catalog, DescriptorKind } from '../catalog.ts'
+import type { Catalog, Descriptor, DescriptorKind } from '../catalog.ts'
+import { Derived } from '../derived.ts'
 import { parseAclItem, printAclItem } from '../privileges/acl.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
@@ -26,11 +27,27 @@ export function* userRows<K extends DescriptorKind>(
     if (row !== undefined && !view.isBuiltin(kind, row.oid)) yield row
     return
   }
-  const name = lookup !== undefined && NAME_COLUMNS.has(lookup.column) ? lookup.value : undefined
-  for (const row of view.ownAll(kind)) {
-    if (name !== undefined && (row as { readonly name?: string }).name !== name) continue
+  const isByName = lookup !== undefined && NAME_COLUMNS.has(lookup.column)
+  for (const row of isByName ? named(view, kind, lookup.value) : view.ownAll(kind))
     if (!view.isBuiltin(kind, row.oid)) yield row
+}
+
+const byName = new Derived<DescriptorKind, Map<Value, Descriptor[]>>()
+
+/** In any schema. */
+function named<K extends DescriptorKind>(view: CatalogView, kind: K, wanted: Value): readonly RowOf[K][] {
+  const known = byName.under(view)
+  let index = known.get(kind)
+  if (index === undefined) {
+    known.set(kind, (index = new Map()))
+    for (const row of view.ownAll(kind)) {
+      const { name } = row as { readonly name: string }
+      const same = index.get(name)
+      if (same === undefined) index.set(name, [row])
+      else same.push(row)
+    }
   }
+  return (index.get(wanted) ?? []) as RowOf[K][]
 }
 
 /** Columns that hold a descriptor's name: others are not even made into rows. */
@@ -44,7 +61,10 @@ const OID_COLUMNS: Readonly<Record<string, readonly string[]>> = {
   pg_index: ['indexrelid', 'indrelid'],
   pg_constraint: ['conrelid', 'contypid'],
   pg_rewrite: ['oid', 'ev_class'],
-  pg_inherits: ['inhrelid'],
+  pg_inherits: ['inhrelid', 'inhparent'],
+  pg_trigger: ['tgrelid'],
+  pg_statistic_ext: ['stxrelid'],
+  pg_policy: ['polrelid'],
   pg_partitioned_table: ['partrelid'],
   pg_sequence: ['seqrelid'],
   pg_statistic: ['starelid'],

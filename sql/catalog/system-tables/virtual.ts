@@ -4,17 +4,18 @@
  *
  * A lookup by one column reads only what can match: built-in rows through an index on that column, made on first use;
  * descriptors by their oid or name where the column is one, else also through an index, of one version of the catalog.
- * A table that has been read whole is kept for that version too.
+ * A table that has been read whole is kept for that version too, and most of the costly ones for the next (kept-rows.ts).
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { quotesAll } from '../../types/text/quote.ts'
-import type { Value } from '../../types/value.ts'
+import { ArrayValue, type Value } from '../../types/value.ts'
 import { dataTable, decodeRow } from '../builtin/tsv.ts'
 import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
 import { Derived } from '../derived.ts'
 import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
 import type { CatalogView } from '../store/view.ts'
-import { DEPENDENCY_ROWS } from './virtual-depend.ts'
+import { keptRows } from './kept-rows.ts'
+import { DEPENDENCY_ROWS, DEPENDENT_KINDS } from './virtual-depend.ts'
 import { OBJECT_ROWS } from './virtual-objects.ts'
 import { attributeRows, RELATION_ROWS } from './virtual-relations.ts'
 import { aclValue, isDirect, type RowRecord, type RowSource } from './virtual-source.ts'
@@ -79,8 +80,15 @@ export function virtualRows(
     // No log of its own runs ahead of it: log_cnt is 0.
     return [[value, 0, called]]
   }
+  if (lookup?.value instanceof ArrayValue) return rowsOfAny(view, target, lookup.column, lookup.value)
   if (lookup !== undefined) return rowsOf(view, target, lookup)
   return wholeTables.under(view).get(keptAs(target.name)) ?? keeping(view, target)
+}
+
+/** In the order of the values, as from an index. */
+function* rowsOfAny(view: CatalogView, table: RelationRow, column: number, { elements }: ArrayValue): Iterable<Row> {
+  const values = [...new Set(elements)].filter((value) => value !== null).sort((a, b) => (a < b ? -1 : 1))
+  for (const value of values) yield* rowsOf(view, table, { column, value })
 }
 
 /** The rows come as they are made: a scan may pause between them, or want no more. */
@@ -101,11 +109,37 @@ function* rowsOf(view: CatalogView, target: RelationRow, lookup: VirtualLookup |
   const source = DESCRIPTOR_ROWS[name]
   if (source === undefined) return
   const columns = columnNames(target)
-  if (lookup === undefined) return yield* madeRows(source(view, undefined), columns)
+  if (lookup === undefined) return yield* allRows(view, name, source, columns)
   const column = columns[lookup.column - 1]!
   if (!isDirect(name, column)) return yield* userLookup(view, name, source, columns, lookup)
   for (const row of madeRows(source(view, { column, value: lookup.value }), columns))
     if (row[lookup.column - 1] === lookup.value) yield row
+}
+
+/** The costly tables: whose rows they have, and the lookup that gives those of one descriptor. */
+const BY_DESCRIPTOR: Readonly<Record<string, readonly (readonly [kind: DescriptorKind, column: string])[]>> = {
+  pg_class: [['relation', 'oid']],
+  pg_attrdef: [['relation', 'adrelid']],
+  pg_index: [['relation', 'indexrelid']],
+  pg_trigger: [['relation', 'tgrelid']],
+  pg_constraint: [
+    ['relation', 'conrelid'],
+    ['type', 'contypid'],
+  ],
+  pg_type: [['type', 'oid']],
+  pg_proc: [['function', 'oid']],
+  pg_depend: DEPENDENT_KINDS.map((kind) => [kind, kind]),
+}
+/** Of more, the kept rows would push each other out before they are asked for again. */
+const KEPT_RELATIONS_MAX = 15_000
+
+function* allRows(view: CatalogView, name: string, source: RowSource, columns: readonly string[]): Iterable<Row> {
+  const parts = BY_DESCRIPTOR[name]
+  if (parts === undefined || view.ownCount('relation') > KEPT_RELATIONS_MAX)
+    return yield* madeRows(source(view, undefined), columns)
+  for (const [kind, column] of parts)
+    for (const run of keptRows(view, name, kind, (value) => madeRows(source(view, { column, value }), columns)))
+      yield* run
 }
 
 const ATTRELID = 1
@@ -148,7 +182,7 @@ function userLookup(
   const kept = userIndexes.under(view)
   const key = `${keptAs(name)} ${column}`
   let index = kept.get(key)
-  if (index === undefined) kept.set(key, (index = indexed(madeRows(source(view, undefined), columns), column)))
+  if (index === undefined) kept.set(key, (index = indexed(allRows(view, name, source, columns), column)))
   return index.get(value) ?? NO_ROWS
 }
 const NO_ROWS: readonly Row[] = []
@@ -171,6 +205,8 @@ const PER_DESCRIPTOR: Readonly<Record<string, readonly [kind: DescriptorKind, ro
   pg_attrdef: ['relation', 1],
   pg_index: ['relation', 0.5],
   pg_constraint: ['relation', 1],
+  pg_sequence: ['relation', 0.2],
+  pg_trigger: ['relation', 1],
   pg_depend: ['relation', 4],
   pg_shdepend: ['relation', 0.1],
   pg_statistic: ['statistics', 5],

@@ -44,7 +44,7 @@ function emptyAtCommit(session: Backend): void {
 }
 
 const ownTables = (session: Backend): RelationRow[] =>
-  [...session.catalog.relations()].filter(
+  [...session.catalog.ownAll('relation')].filter(
     (row) =>
       row.session !== undefined && row.namespace === session.tempNamespace && row.kind !== 'i' && row.kind !== 'c',
   )

@@ -115,7 +115,7 @@ export function linksOf(c: JoinContext, equality: Expression): Link[] {
   const [x, y] = [equality.args[0]!, equality.args[1]!]
   const isAlike = (x.type === y.type && x.type !== OID.record) || (INTEGERS.has(x.type) && INTEGERS.has(y.type))
   if (!isAlike || collationOf(x) !== collationOf(y) || relationsIn(equality).size < 2) return []
-  // A cast to a domain has checks, which other rows may fail.
+  // A cast to a domain may have checks, which other rows fail.
   const isColumn = (e: Expression): boolean => stripRelabel(e).kind === 'var' && neverFails(c.level.shared.catalog, e)
   if (!isColumn(x) || !isColumn(y)) return []
   return [

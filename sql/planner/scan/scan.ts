@@ -19,8 +19,8 @@ import type { Level } from '../level.ts'
 import { testsIn } from '../long-or.ts'
 import { type Order, type Path, pathOf, type WantedOrder } from '../path.ts'
 import { bitmapPaths } from './bitmap.ts'
-import { columnCondition, indexesByKey, keyRange } from './key-range.ts'
-import { rowsOfLookup } from './system-tables.ts'
+import { indexesByKey, keyRange } from './key-range.ts'
+import { virtualLookup } from './virtual-lookup.ts'
 
 export interface ScanRequest {
   readonly level: Level
@@ -69,7 +69,7 @@ export function tablePaths(r: ScanRequest): Path[] {
     const filter = filterOf(r.conditions, r.guards, lower)
     const rows =
       lookup === undefined ? kept : Math.min(total * r.estimator.share(r.conditions, r.relations), lookup.rows)
-    const whole = pages + total * COST.row + (row.foreign === undefined ? 0 : ROUND_TRIP)
+    const whole = pages + total * COST.row + (row.foreign === undefined ? total * MAKING_A_ROW : ROUND_TRIP)
     return [
       pathOf(
         {
@@ -142,6 +142,8 @@ function costOfSubplans(e: Expression): number {
 
 /** What it costs to ask a foreign server. */
 const ROUND_TRIP = 100
+/** A system table's rows may have to be made first. */
+const MAKING_A_ROW = 0.06
 
 export function entriesOf(relation: Relation, at: number, wanted: readonly number[], withKey: boolean): Expression[] {
   const entries = wanted.map((column): Expression => {
@@ -159,19 +161,6 @@ export function entriesOf(relation: Relation, at: number, wanted: readonly numbe
   })
   if (withKey) entries.push({ kind: 'var', level: 0, relation: at, column: ROW_KEY, type: OID.internal, typmod: -1 })
   return entries
-}
-
-/** An equality of one column with something known from outside, for system catalogs. */
-function virtualLookup(r: ScanRequest, row: RelationRow) {
-  let best: { readonly column: number; readonly value: Expression; readonly rows: number } | undefined
-  for (const e of r.conditions) {
-    const match = columnCondition(r, e)
-    if (match === undefined || match.strategy !== 3 || match.column.kind !== 'var') continue
-    const { column } = match.column
-    const rows = rowsOfLookup(row, column)
-    if (rows !== undefined && (best === undefined || rows < best.rows)) best = { column, value: match.value, rows }
-  }
-  return best
 }
 
 function indexPaths(
