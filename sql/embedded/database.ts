@@ -11,7 +11,7 @@ import { randomInt } from 'node:crypto'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
 import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
-import type { Kv } from '../../storage/kv/kv.ts'
+import type { Follower, Kv } from '../../storage/kv/kv.ts'
 import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { lastRowNumber } from '../access/row-numbers.ts'
@@ -196,9 +196,10 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   if (options.spillFolder !== undefined) spillTo(options.spillFolder)
   const node = new Node(kv, catalogs, settings, options)
   // What the primary has changed is read anew, before anybody can see rows that need it.
-  const reload = (): void => {
+  const reload: Follower = (at, changes) => {
     for (const { transaction, running } of node.backends.values()) transaction.keepCatalog(running)
-    catalogs.reload()
+    if (passesAll(options.cluster)) catalogs.reload()
+    else catalogs.written(at, changes)
     node.sweepSoon()
   }
   if (isReplica) for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, reload)

@@ -1,5 +1,6 @@
 /** Rows of system tables that outlast a change of the catalog are those that would be made anew, also where another object has changed. */
 import { expect, test } from 'vitest'
+import type { Catalog } from '../../sql/catalog/catalog.ts'
 import { nextVersion } from '../../sql/catalog/store/objects.ts'
 import { CatalogView } from '../../sql/catalog/store/view.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
@@ -41,7 +42,7 @@ const CHANGES = [
   'create extension hstore',
 ]
 
-function rowsOf(catalog: CatalogView): unknown[] {
+function rowsOf(catalog: Catalog): unknown[] {
   return TABLES.flatMap((name) =>
     [...catalog.virtualRows(catalog.relationByName(oid(11), name)!.oid, undefined as never)].filter((row) =>
       row.some((value) => typeof value === 'number' && value >= 16384),
@@ -59,7 +60,7 @@ test('after each change, some rows are kept and all are right', async () => {
     for (const [i, sql] of CHANGES.entries()) {
       await run(sql)
       const rows = rowsOf(session.catalog)
-      const { local, shared } = session.catalog.objects
+      const { local, shared } = (session.catalog as CatalogView).objects
       // Nothing is kept of a database that was never seen.
       expect(rows, sql).toEqual(rowsOf(new CatalogView(nextVersion(), oid(900_000 + i), local, shared)))
       expect(rows, sql).not.toEqual(before)

@@ -1,8 +1,10 @@
 /** The catalog store over a real kv: bootstrap, editors, undo, publishing, rebasing, reopening. */
+
 import { describe, expect, test } from 'vitest'
 import type { CatalogEditor } from '../../sql/catalog/catalog.ts'
 import { openCatalogStore } from '../../sql/catalog/store/store.ts'
 import { oid } from '../../storage/keys/brand.ts'
+import { CATALOG_PREFIXES } from '../../storage/keys/map.ts'
 import { begin, column, createTable, DATABASE, memoryKv, OWNER, PUBLIC, table } from './support.ts'
 
 const open = async () => {
@@ -256,24 +258,40 @@ test('oids are never given out twice, not even after reopening', async () => {
   }
 })
 
-test('a store that follows another sees each change, and keeps the descriptors that have not changed', async () => {
-  const { kv, store } = await open()
-  const follower = await openCatalogStore(kv, { readOnly: true })
-  const after = async (change: (editor: CatalogEditor) => unknown) => {
-    const txn = begin(kv)
-    const editor = store.edit(DATABASE, txn)
-    change(editor)
-    await txn.commit()
-    store.publish(editor)
-    follower.reload()
-    return (name: string) => follower.catalog(DATABASE).relationByName(PUBLIC, name)
-  }
-  const first = await after((editor) => ['a', 'b', 'c'].map((name) => createTable(editor, name)))
-  const [a, b, c] = [first('a')!, first('b')!, first('c')!]
-  const second = await after((editor) => {
-    editor.put('relation', { ...b, name: 'd' })
-    editor.remove('relation', c.oid)
-  })
-  expect(second('a')).toBe(a)
-  expect(['b', 'c', 'd'].map(second)).toEqual([undefined, undefined, { ...b, name: 'd' }])
-})
+test.each(['by reloading', 'by the keys written'])(
+  'a store that follows another %s sees each change, and keeps what has not changed',
+  async (way) => {
+    const { kv, store } = await open()
+    const follower = await openCatalogStore(kv, { readOnly: true })
+    if (way !== 'by reloading')
+      for (const prefix of CATALOG_PREFIXES) kv.follow(prefix, (at, changes) => follower.written(at, changes))
+    const after = async (change: (editor: CatalogEditor) => unknown) => {
+      const txn = begin(kv)
+      const editor = store.edit(DATABASE, txn)
+      change(editor)
+      await txn.commit()
+      store.publish(editor)
+      if (way === 'by reloading') follower.reload()
+      return (name: string) => follower.catalog(DATABASE).relationByName(PUBLIC, name)
+    }
+    const first = await after((editor) => ['a', 'b', 'c'].map((name) => createTable(editor, name)))
+    const [a, b, c] = [first('a')!, first('b')!, first('c')!]
+    const second = await after((editor) => {
+      editor.put('relation', { ...b, name: 'd' })
+      editor.remove('relation', c.oid)
+    })
+    expect(second('a')).toBe(a)
+    expect(['b', 'c', 'd'].map(second)).toEqual([undefined, undefined, { ...b, name: 'd' }])
+    // Two commits before anybody asks, one of them to what all databases share.
+    const role = { ...store.catalog(DATABASE).roleByName('alopex')!, name: 'renamed' }
+    await after((editor) => editor.put('statistics', { oid: a.oid, rows: 7, bytes: 70, analyzedAt: 1, columns: [] }))
+    expect((await after((editor) => editor.put('role', role)))('a')).toBe(a)
+    expect(follower.catalog(DATABASE).role(role.oid)).toEqual(role)
+    expect(follower.catalog(DATABASE).statistics(a.oid)?.rows).toBe(7)
+    // Somebody asks between the word of a commit and its showing.
+    const stop = kv.follow(CATALOG_PREFIXES[0]!, () => follower.catalog(DATABASE))
+    await after((editor) => createTable(editor, 'e'))
+    stop()
+    expect((await after((editor) => createTable(editor, 'f')))('e')).toBeDefined()
+  },
+)

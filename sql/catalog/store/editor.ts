@@ -219,7 +219,7 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.#change(kind, oid, undefined)
     if (kind === 'comment') return
     const classOid = CLASS_OF[kind]
-    for (const comment of [...this.comments()]) {
+    for (const comment of this.comments()) {
       if (comment.classOid === classOid && comment.object === oid)
         this.#change('comment', comment.oid, undefined, comment)
     }

@@ -4,20 +4,21 @@
  *
  *     edit(database, txn) → put, remove … → txn commits → publish(editor) → everyone's next statement sees it
  */
-import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { type Key, type Oid, oid, type Timestamp } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import {
   catalogKey,
   catalogSpan,
   readVarint,
+  SPACE,
   statisticsKey,
   statisticsSpan,
   systemKey,
 } from '../../../storage/keys/map.ts'
-import { type Kv, PAGE_HEADER_BYTES, type Span, type Txn } from '../../../storage/kv/kv.ts'
+import { type Changes, type Kv, PAGE_HEADER_BYTES, type Span, type Txn } from '../../../storage/kv/kv.ts'
 import { sqlError } from '../../types/error.ts'
 import { bootstrapLocal, bootstrapShared, FIRST_USER_OID, NO_DATABASE } from '../builtin/bootstrap.ts'
-import type { Descriptor, DescriptorKind, RelationRow, TypeRow } from '../catalog.ts'
+import type { Descriptor, DescriptorKind, TypeRow } from '../catalog.ts'
 import { CLASS_OF, KIND_OF } from '../classes.ts'
 import { leaveOutDangling } from '../descriptors/dangling.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
@@ -41,8 +42,8 @@ export interface CatalogStore {
   removeDatabase(txn: Txn, database: Oid): void
   /** Forgets what is in memory: something else (replication, restore) has changed the store. */
   reload(): void
-  /** Temporary tables left by sessions of a process that ended without dropping them. */
-  orphans(database: Oid): readonly RelationRow[]
+  /** The same where it is known which descriptors a commit has written: only those are read again, when next asked for. */
+  written(at: Timestamp, changes: Pick<Changes, 'each'>): void
 }
 
 export interface CatalogStoreOptions {
@@ -74,8 +75,12 @@ class LiveCatalogs implements CatalogStore {
   #version = nextVersion()
   #shared: Objects | undefined
   readonly #databases = new Map<Oid, Loaded>()
-  readonly #orphans = new Map<Oid, readonly RelationRow[]>()
-  /** By database, from the first reload on: a replica reads the catalog after every DDL, and decodes only what has changed. */
+  /** By database: what was in memory, and the keys that another node has written since. */
+  readonly #behind = new Map<Oid, { readonly objects: Objects; readonly keys: Set<Key> }>()
+  #writtenAt: Timestamp | undefined
+  /** Something was read before that commit could be seen. */
+  #hasReadEarly = false
+  /** By database, from the first reload on: only what has changed is decoded again. */
   #decoded: Map<Oid, Decoded> | undefined
   readonly nextOid: () => Oid
   readonly nextStorageId: () => number
@@ -121,12 +126,17 @@ class LiveCatalogs implements CatalogStore {
   #sharedObjects(): Objects {
     if (this.#shared !== undefined) return this.#shared
     const shared = this.#load(NO_DATABASE)
-    for (const database of this.#decoded?.keys() ?? []) if (!exists(database, shared)) this.#decoded!.delete(database)
+    for (const kept of [this.#decoded, this.#behind])
+      for (const database of kept?.keys() ?? []) if (!exists(database, shared)) kept!.delete(database)
     this.#shared = shared
     return shared
   }
 
   #load(database: Oid): Objects {
+    this.#hasReadEarly ||= this.#writtenAt !== undefined && this.#kv.now() < this.#writtenAt
+    const behind = this.#behind.get(database)
+    this.#behind.delete(database)
+    if (behind !== undefined) return this.#read((txn) => caughtUp(txn, behind.objects, behind.keys))
     if (this.#decoded === undefined)
       return this.#read((txn) => load(txn, database, (_, value) => decodeDescriptor(value)))
     const before = this.#decoded.get(database)
@@ -147,13 +157,8 @@ class LiveCatalogs implements CatalogStore {
       const shared = this.#sharedObjects()
       if (!exists(database, shared)) throw sqlError('3D000', `database with OID ${database} does not exist`)
       const local = database === NO_DATABASE ? new Objects() : this.#load(database)
-      leaveOutDangling(local)
       loaded = { local, view: new CatalogView(this.#version, database, local, shared, this) }
       this.#databases.set(database, loaded)
-      this.#orphans.set(
-        database,
-        [...local.all('relation')].filter((row) => row.session !== undefined),
-      )
     }
     return loaded
   }
@@ -215,14 +220,35 @@ class LiveCatalogs implements CatalogStore {
     this.#version = nextVersion()
     this.#shared = undefined
     this.#databases.clear()
+    this.#behind.clear()
+    this.#hasReadEarly = false
     this.#decoded ??= new Map()
   }
 
-  orphans(database: Oid): readonly RelationRow[] {
-    this.#loaded(database)
-    return this.#orphans.get(database) ?? []
+  written(at: Timestamp, changes: Pick<Changes, 'each'>): void {
+    if (this.#hasReadEarly) this.reload()
+    this.#writtenAt = at
+    this.#version = nextVersion()
+    changes.each((key) => {
+      const database = numbersOf(key)[0]!
+      // Roles and databases are part of every catalog.
+      if (database === NO_DATABASE) for (const each of [...this.#databases.keys()]) this.#setAside(each)
+      this.#setAside(database)
+      const keys = this.#behind.get(database)?.keys.add(key)
+      if (keys !== undefined && keys.size > KEYS_BEHIND_MAX) this.#behind.delete(database)
+    })
+  }
+
+  #setAside(database: Oid): void {
+    const objects = database === NO_DATABASE ? this.#shared : this.#databases.get(database)?.local
+    if (objects !== undefined) this.#behind.set(database, { objects, keys: new Set() })
+    if (database === NO_DATABASE) this.#shared = undefined
+    this.#databases.delete(database)
   }
 }
+
+/** With more, the whole catalog is read. */
+const KEYS_BEHIND_MAX = 2000
 
 const exists = (database: Oid, shared: Objects): boolean =>
   database === NO_DATABASE || shared.get('database', database) !== undefined
@@ -267,13 +293,32 @@ function load(txn: Txn, database: Oid, decode: Visit<Descriptor>): Objects {
   const put = <K extends DescriptorKind>(kind: K, row: Descriptor) => objects.set(kind, row.oid, row as RowOf[K])
   eachEntry(txn, catalogSpan(database), (key, value, version) => put(kindOf(key), decode(key, value, version)))
   eachEntry(txn, statisticsSpan(database), (key, value, version) => put('statistics', decode(key, value, version)))
+  leaveOutDangling(objects)
   return objects
 }
 
+function caughtUp(txn: Txn, before: Objects, keys: ReadonlySet<Key>): Objects {
+  const objects = before.fork()
+  for (const key of keys) {
+    const found = txn.get(key)
+    const row = found && decodeDescriptor(found.buffer.subarray(found.start, found.end))
+    const [, second, third] = numbersOf(key)
+    if (key.charCodeAt(0) === SPACE.statistics) objects.set('statistics', second!, row as never)
+    else objects.set(kindOf(key), third!, row as never)
+  }
+  return objects
+}
+
+/** The database, the class unless the key is of statistics, and the object. */
+function numbersOf(key: string): Oid[] {
+  const numbers: Oid[] = []
+  for (let read = readVarint(key, 1); read !== undefined; read = readVarint(key, read[1])) numbers.push(oid(read[0]))
+  return numbers
+}
+
 function kindOf(key: string): DescriptorKind {
-  const [, afterDatabase] = readVarint(key, 1) ?? [0, 0]
-  const [classOid] = readVarint(key, afterDatabase) ?? [0]
-  const kind = KIND_OF.get(oid(classOid))
+  const [, classOid] = numbersOf(key)
+  const kind = KIND_OF.get(classOid!)
   invariant(kind, `no descriptor class ${classOid}`)
   return kind
 }

@@ -375,9 +375,8 @@ export class CatalogView implements Catalog {
     const text = own === undefined ? builtin.description(classOid, object, subobject) : own.text
     return text === '' ? undefined : text
   }
-  *comments(): Iterable<CommentRow> {
-    yield* this.shared.all('comment')
-    yield* this.local.all('comment')
+  comments(): readonly CommentRow[] {
+    return [...this.shared.all('comment')].concat([...this.local.all('comment')])
   }
   statistics(table: Oid): TableStatistics | undefined {
     return this.local.get('statistics', table)
