@@ -8,7 +8,7 @@ import { membersOf } from '../catalog/partitions/partitions.ts'
 import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
-import { some } from '../plan/walk.ts'
+import { forEachChild, some } from '../plan/walk.ts'
 import type { CompileEnv } from './env.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
 
@@ -18,14 +18,14 @@ const HARMLESS = /^(random|clock_timestamp|timeofday|gen_random_\w+|uuid_generat
 type Test = (row: FunctionRow) => boolean
 const isRoutine: Test = (row) => row.body !== undefined
 const leavesTrace: Test = (row) => isRoutine(row) || !HARMLESS.test(row.name)
+const mustKeepStep = (env: CompileEnv): Test =>
+  env.isDrained === true && env.isObserved !== true ? isRoutine : leavesTrace
 
 /** Whether each row is handed on before the expression is evaluated for the next. */
-export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
-  acts(e, env.catalog, env.isDrained === true ? isRoutine : leavesTrace)
+export const goesRowByRow = (e: Expression, env: CompileEnv): boolean => acts(e, env.catalog, mustKeepStep(env))
 
 /** The same for a plan that runs again for each row. */
-export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean =>
-  planActs(plan, env.catalog, env.isDrained === true ? isRoutine : leavesTrace)
+export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean => planActs(plan, env.catalog, mustKeepStep(env))
 
 /** The same for a condition, which may also choose rows for UPDATE or DELETE. */
 export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
@@ -42,6 +42,40 @@ export const watchesInserts = (table: RelationRow, catalog: Catalog): boolean =>
         ({ timing, level, operations }) => timing !== 'after' && level === 'row' && operations.includes('insert'),
       ) || constraints.some(({ check }) => check !== undefined && acts(check, catalog, leavesTrace)),
   )
+
+/** Built-in functions that change something of the session, and those that read it. A first argument names the sequence or setting. */
+const STATES = [
+  { writers: ['nextval', 'setval'], readers: ['currval', 'lastval'] },
+  { writers: ['set_config'], readers: ['current_setting'] },
+]
+const OF_STATE: ReadonlySet<string> = new Set(STATES.flatMap(({ writers, readers }) => [...writers, ...readers]))
+
+/** Whether the plan may read a sequence or setting that it changes. Its rows then go one by one, even if all are wanted. */
+export function observesItself(plan: Plan, catalog: Catalog): boolean {
+  /** By function; undefined stands for any. */
+  const named = new Map<string, Set<unknown>>()
+  const visit = (e: Expression): void => {
+    if (e.kind === 'subplan') visitPlan(e.plan)
+    forEachChild(e, visit)
+    if (e.kind !== 'call') return
+    const name = catalog.function(e.function)?.name ?? ''
+    if (!OF_STATE.has(name)) return
+    const value = e.args[0]?.kind === 'const' ? e.args[0].value : undefined
+    named.set(name, (named.get(name) ?? new Set()).add(typeof value === 'string' ? value.toLowerCase() : value))
+  }
+  const visitPlan = (node: Plan): void => {
+    if (node.kind === 'values') for (const cells of node.rows) cells.forEach(visit)
+    else expressionsOf(node).forEach(visit)
+    inputsOf(node).forEach(visitPlan)
+  }
+  visitPlan(plan)
+  if (named.size < 2) return false
+  const namedBy = (functions: readonly string[]) => functions.flatMap((name) => [...(named.get(name) ?? [])])
+  return STATES.some(({ writers, readers }) => {
+    const read = namedBy(readers)
+    return namedBy(writers).some((a) => read.some((b) => a === b || a === undefined || b === undefined))
+  })
+}
 
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)

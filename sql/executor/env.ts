@@ -24,6 +24,8 @@ export interface CompileEnv {
   readonly rowByRow?: boolean
   /** The consumer reads every row, so built-in functions with side effects may run a batch ahead of it (effects.ts). */
   readonly isDrained?: boolean
+  /** Even so they may not: the statement itself reads what they change. undefined: the plan has not been looked at yet. */
+  readonly isObserved?: boolean
   /** It may run many times in one execution: for each outer row, or each round of a recursion (rescan.ts). */
   readonly isRescanned?: boolean
   /** A LIMIT above takes so many rows: whoever gathers a batch hands it on when that number is reached, in case it is enough. */

@@ -15,6 +15,7 @@ import { some } from '../plan/walk.ts'
 import { compileAggregate } from './aggregate/aggregate.ts'
 import { compileWindow } from './aggregate/window.ts'
 import { cursorOf, Stepping } from './cursor.ts'
+import { observesItself } from './effects.ts'
 import type { CompileEnv } from './env.ts'
 import { closeSubplans } from './expression/subplan.ts'
 import { compileForeign } from './foreign.ts'
@@ -56,6 +57,7 @@ export function chooseMode(plan: Plan, repeated: boolean): CompileEnv['mode'] {
 }
 
 export function compilePlan(plan: Plan, env: CompileEnv): Operator {
+  if (env.isObserved === undefined) return compilePlan(plan, { ...env, isObserved: observesItself(plan, env.catalog) })
   return watched(plan, isWorthKeeping(plan, env) ? compileKept(plan, env, compileNode) : compileNode(plan, env))
 }
 

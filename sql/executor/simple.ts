@@ -4,7 +4,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { sqlError } from '../types/error.ts'
 import { Given, opening } from './cursor.ts'
-import { filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
+import { callsVolatileRoutine, filtersRowByRow, goesRowByRow, hasEffects } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import { isFull, rowsAtOnce } from './memory/memory.ts'
@@ -166,10 +166,12 @@ export function* filtered(
 }
 
 export function compileProject(plan: Of<'project'>, env: CompileEnv): Operator {
-  const input = env.compilePlan(plan.input, { ...env, projected: { plan: plan.input, by: plan.targets } })
+  // A user's function may read any sequence or setting.
+  const isObserved = env.isObserved === true || plan.targets.some((e) => callsVolatileRoutine(e, env.catalog))
+  const input = env.compilePlan(plan.input, { ...env, isObserved, projected: { plan: plan.input, by: plan.targets } })
   const targets = compileRow(plan.targets, env)
-  const isUnobserved = env.gathered === plan && !hasEffects(plan.input, env.catalog)
-  const isRowByRow = !isUnobserved && plan.targets.some((target) => goesRowByRow(target, env))
+  const isGathered = env.gathered === plan && env.isObserved !== true && !hasEffects(plan.input, env.catalog)
+  const isRowByRow = !isGathered && plan.targets.some((target) => goesRowByRow(target, env))
   const isPicking = plan.targets.every(({ kind }) => kind === 'column' || kind === 'const')
   const project = isPicking ? picked : isRowByRow ? projectedRowByRow : projected
   return {
