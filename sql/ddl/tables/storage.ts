@@ -10,7 +10,7 @@ import { removeStorage as scheduleRemoval } from '../../access/index-build.ts'
 import { entryPrefix, relationSpan, rowSpan } from '../../access/keys.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
 import { isVectorIndex } from '../../access/vector-spec.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { buildIndex, rewriteTable as moveRows } from '../../executor/modify/modify-index.ts'
 import type { MutableRow, Pause } from '../../executor/operator.ts'
@@ -99,8 +99,13 @@ export async function rewriteTable(
 ): Promise<RelationRow> {
   const columns = after.columns.map(({ missing: _, ...column }) => column)
   const next = withNewStorage(ddl, { ...after, columns })
-  // Constraints are checked by who asks for the rewrite, in its words.
-  const bare = (row: RelationRow): RelationRow => ({ ...row, constraints: [] })
+  // Constraints are checked by who asks for the rewrite, in its words. Of generated columns only a new one is computed.
+  const asStored = ({ generated: _, ...column }: ColumnRow): ColumnRow => column
+  const bare = (row: RelationRow): RelationRow => ({
+    ...row,
+    columns: row.columns.map((column, i) => (i < before.columns.length ? asStored(column) : column)),
+    constraints: [],
+  })
   const moved: Generator<Pause, unknown, undefined> = moveRows(
     execution(ddl),
     compileEnv(ddl.editor, 'often'),

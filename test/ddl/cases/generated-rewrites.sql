@@ -1,0 +1,18 @@
+create function taxed(int) returns int immutable language sql as 'select $1 * 2';
+create table g (gone int, a int, b int generated always as (taxed(a)) stored unique, c int, third numeric(6,2) generated always as (a / 3.0) stored);
+insert into g (a) values (1), (2);
+alter table g drop gone;
+create or replace function taxed(int) returns int immutable language sql as 'select $1 * 10';
+alter table g add d serial;
+select * from g order by a;
+alter table g add primary key (b);
+select * from g where b = 4;
+alter table g alter c type bigint;
+alter table g drop constraint g_pkey;
+select * from g order by a;
+alter table g alter b type bigint, alter third type numeric(8,4);
+select * from g order by a;
+alter table g add e int generated always as (taxed(a)) stored;
+insert into g (a) values (3);
+update g set a = 4 where a = 2;
+select * from g order by a;
