@@ -18,12 +18,16 @@ export function* uniqueCheck(
   values: Row,
 ): Waits<void> {
   const { txn } = x
+  if (passedValues(x).has(bare)) return
   const mine = txn.lock(bare, 'update', 'wait')
   if (mine instanceof Promise) yield new Pause(mine)
   for (;;) {
     if (x.sliceOver()) yield SLICE_OVER
     const rows = Array.from(entriesIn(x, prefixSpan(bare)))
-    if (rows.length < 2) return
+    if (rows.length < 2) {
+      passedValues(x).add(bare)
+      return
+    }
     // Whoever changes one of them may yet take its entry away.
     const waiting = outlastAny(txn, rows)
     if (waiting === undefined) break
@@ -34,6 +38,20 @@ export function* uniqueCheck(
     ...tableFields(x.catalog, table.table),
     constraint: index.relation.name,
   })
+}
+
+const PASSED = Symbol('values found unique')
+const PASSED_MAX = 10_000
+
+/**
+ * Values that have passed since the transaction last wrote; their locks keep others away. Where many rows have shared a
+ * placeholder, each has left a check of it, and each check would step over the deleted entries of all.
+ */
+function passedValues({ kept, txn: { written } }: Execution): Set<Key> {
+  let passed = kept.get(PASSED) as { readonly written: number; readonly values: Set<Key> } | undefined
+  if (passed?.written !== written || passed.values.size > PASSED_MAX)
+    kept.set(PASSED, (passed = { written, values: new Set() }))
+  return passed.values
 }
 
 /** Whether no other row has the value, and any that comes to have it must wait for this transaction. */
