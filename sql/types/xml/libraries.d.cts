@@ -16,6 +16,12 @@ export interface NodeSet extends PathResult {
   stringForNode(node: Dom.Node): string
   toUnsortedArray(): Dom.Node[]
 }
+export interface Step {
+  readonly axis: number
+  readonly nodeTest: { matches(node: Dom.Node, context: unknown): boolean }
+  /** A bare number is a `filter` with nothing behind it. */
+  readonly predicates: readonly { readonly filter?: unknown }[]
+}
 export interface CompiledPath {
   evaluate(options: { node: Dom.Node; namespaces(prefix: string): string }): PathResult
 }
@@ -23,7 +29,11 @@ export interface CompiledPath {
 export function dom(): typeof Dom
 export function xpath(): {
   parse(text: string): CompiledPath
-  PathExpr: { applyStep(step: unknown, context: unknown, node: Dom.Node): Dom.Node[] }
+  PathExpr: {
+    applyStep(step: Step, context: unknown, node: Dom.Node): Dom.Node[]
+    applySteps(steps: readonly Step[], context: unknown, nodes: Dom.Node[]): Dom.Node[]
+  }
+  Step: Readonly<Record<'CHILD' | 'FOLLOWINGSIBLING' | 'PRECEDINGSIBLING', number>>
   XNodeSet: { new (): NodeSet; prototype: NodeSet }
   XNumber: new () => { num: number }
   XBoolean: new () => { b: boolean }
