@@ -11,6 +11,7 @@ import { supportFunction } from '../builtin/builtin.ts'
 import { INDEX_PROPERTIES, METHOD_PROPERTIES } from '../builtin/index-methods.ts'
 import { dataTable, fields } from '../builtin/tsv.ts'
 import type { FunctionRow, RelationRow } from '../catalog.ts'
+import { Derived } from '../derived.ts'
 import { findPart } from '../descriptors/holders.ts'
 import { isKeyTrigger } from '../descriptors/key-triggers.ts'
 import { allExtensions } from '../extensions/available-extensions.ts'
@@ -226,15 +227,19 @@ const forFunction = (body: (c: CatalogCallContext, row: FunctionRow) => Value) =
     return row === undefined ? null : body(c, row)
   })
 
+/** By table and column: `currval(pg_get_serial_sequence(…))` asks for each row. */
+const ownedSequences = new Derived<string, RelationRow | undefined>()
+
 function serialSequence(c: CatalogCallContext, table: string, column: string): Value {
   const row = named(c, table)
   const number = row.columns.find((each) => each.name === column && !each.dropped)?.number
   if (number === undefined) throw sqlError('42703', `column "${column}" of relation "${row.name}" does not exist`)
-  for (const sequence of c.catalog.ownAll('relation')) {
-    const owner = sequence.sequence?.ownedBy
-    if (owner?.table === row.oid && owner.column === number) return qualifiedRelationName(c, sequence)
-  }
-  return null
+  const [known, key] = [ownedSequences.under(c.catalog), `${row.oid} ${number}`]
+  const isOwned = ({ sequence }: RelationRow) =>
+    sequence?.ownedBy?.table === row.oid && sequence.ownedBy.column === number
+  if (!known.has(key)) known.set(key, [...c.catalog.ownAll('relation')].find(isOwned))
+  const sequence = known.get(key)
+  return sequence === undefined ? null : qualifiedRelationName(c, sequence)
 }
 
 const ENCODINGS = [

@@ -13,18 +13,15 @@ import type { Catalog, DescriptorKind } from '../catalog.ts'
 interface Run {
   /** Of its descriptors. */
   readonly oids: readonly Oid[]
+  readonly isQuoted: boolean
   readonly made: readonly Row[]
   readonly holdsUnder: (catalog: Catalog) => boolean
 }
 
 const OIDS_OF_RUN = 256
-/** Rows and descriptors, of all tables and databases: some tens of megabytes. */
-const KEPT_MAX = 200_000
 
-const runs = new LRUCache<string, Run>({
-  maxSize: KEPT_MAX,
-  sizeCalculation: ({ oids, made }) => oids.length + made.length,
-})
+/** By database, table and kind, then by first oid. They hold descriptors alive, dropped ones too, so they go soon after their last use. */
+const kept = new LRUCache<string, Map<Oid, Run>>({ max: 64, ttl: 30_000, ttlAutopurge: true })
 
 /** The rows of all descriptors of a kind, a run at a time. `rowsOf` may depend on nothing but the catalog and quote_all_identifiers. */
 export function* keptRows(
@@ -33,14 +30,25 @@ export function* keptRows(
   kind: DescriptorKind,
   rowsOf: (descriptor: Oid) => Iterable<Row>,
 ): Iterable<readonly Row[]> {
-  for (const oids of neighbours(catalog.ownAll(kind))) {
-    const key = `${catalog.databaseOid} ${table} ${kind} ${oids[0]} ${quotesAll()}`
-    let run = runs.get(key)
-    if (run?.oids.length !== oids.length || run.oids.some((oid, i) => oid !== oids[i]) || !run.holdsUnder(catalog))
-      runs.set(key, (run = { oids, ...catalog.watching(() => oids.flatMap((oid) => [...rowsOf(oid)])) }))
+  const groups = neighbours(catalog.ownAll(kind))
+  if (groups.length === 0) return
+  const key = `${catalog.databaseOid} ${table} ${kind}`
+  const runs = kept.get(key) ?? new Map<Oid, Run>()
+  kept.set(key, runs)
+  const firsts = new Set(groups.map(([first]) => first))
+  for (const first of runs.keys()) if (!firsts.has(first)) runs.delete(first)
+  for (const oids of groups) {
+    let run = runs.get(oids[0]!)
+    if (run === undefined || !isFor(run, oids) || !run.holdsUnder(catalog)) {
+      run = { oids, isQuoted: quotesAll(), ...catalog.watching(() => oids.flatMap((oid) => [...rowsOf(oid)])) }
+      runs.set(oids[0]!, run)
+    }
     yield run.made
   }
 }
+
+const isFor = (run: Run, oids: readonly Oid[]): boolean =>
+  run.isQuoted === quotesAll() && run.oids.length === oids.length && run.oids.every((oid, i) => oid === oids[i])
 
 function neighbours(descriptors: Iterable<{ readonly oid: Oid }>): Oid[][] {
   const groups: Oid[][] = []

@@ -83,9 +83,7 @@ function relationKind(view: CatalogView, row: RelationRow): string {
 }
 
 function* inheritanceRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterable<RowRecord> {
-  const heirs =
-    lookup?.column === 'inhparent' ? view.children(lookup.value as Oid) : userRows(view, 'relation', lookup, 'inhrelid')
-  for (const row of heirs)
+  for (const row of userRows(view, 'relation', lookup, 'inhrelid'))
     for (const [i, parent] of (row.parents ?? []).entries())
       yield { inhrelid: row.oid, inhparent: parent, inhseqno: i + 1, inhdetachpending: row.detaching === true }
 }

@@ -111,7 +111,9 @@ function* rowsOf(view: CatalogView, target: RelationRow, lookup: VirtualLookup |
   const columns = columnNames(target)
   if (lookup === undefined) return yield* allRows(view, name, source, columns)
   const column = columns[lookup.column - 1]!
-  if (!isDirect(name, column)) return yield* userLookup(view, name, source, columns, lookup)
+  // A table's constraints have 0 for their type, and a domain's for their table.
+  if (!isDirect(name, column) || (name === 'pg_constraint' && lookup.value === 0))
+    return yield* userLookup(view, name, source, columns, lookup)
   for (const row of madeRows(source(view, { column, value: lookup.value }), columns))
     if (row[lookup.column - 1] === lookup.value) yield row
 }
@@ -130,7 +132,7 @@ const BY_DESCRIPTOR: Readonly<Record<string, readonly (readonly [kind: Descripto
   pg_proc: [['function', 'oid']],
   pg_depend: DEPENDENT_KINDS.map((kind) => [kind, kind]),
 }
-/** Of more, the kept rows would push each other out before they are asked for again. */
+/** Of more, the rows take too much memory to keep. */
 const KEPT_RELATIONS_MAX = 15_000
 
 function* allRows(view: CatalogView, name: string, source: RowSource, columns: readonly string[]): Iterable<Row> {

@@ -17,3 +17,10 @@ select polname, pg_describe_object(tableoid, oid, 0) from pg_policy where polrel
 select pg_get_statisticsobjdef(oid) from pg_statistic_ext where stxrelid = 'one'::regclass;
 select inhrelid::regclass, inhseqno from pg_inherits where inhparent = 'one'::regclass;
 select constraint_type, column_name from information_schema.table_constraints join information_schema.key_column_usage using (constraint_name, table_schema, table_name) where table_name = 'one' order by 1;
+create domain positive int check (value > 0);
+select conname from pg_constraint where contypid = 0 and oid > 16383 order by 1;
+select conname from pg_constraint where conrelid in (0, 'one'::regclass) and oid > 16383 order by 1;
+select quote_ident('a');
+select quote_ident('a');
+set quote_all_identifiers = on;
+select quote_ident('a');

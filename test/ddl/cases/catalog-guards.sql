@@ -1,0 +1,16 @@
+create table p (id int generated always as identity primary key, n serial constraint same check (n > 0));
+create table c (p int constraint same references p);
+create domain d int constraint same check (value > 0);
+create view v as select id from p;
+create function f() returns trigger language plpgsql as $$ begin return null; end $$;
+create trigger same after insert on c execute function f();
+create policy mine on c using (p > 0);
+select contype from pg_constraint where conname = 'same' order by 1;
+select tgrelid::regclass from pg_trigger where tgname = 'same';
+select tgisinternal, count(*) from pg_trigger where tgrelid = 'c'::regclass group by 1 order by 1;
+select polname from pg_policy where polrelid = 'c'::regclass;
+select sum((select count(*) from pg_constraint where conname = n and g > 0)) from generate_series(1, 20) g, unnest('{same,p_pkey,none}'::name[]) n;
+select column_name, is_identity, identity_start, pg_get_serial_sequence('p', column_name) from information_schema.columns where table_name = 'p' order by 1;
+create extension citext;
+alter extension citext add table c;
+select relname, array(select deptype from pg_depend where objid = r.oid and classid = 'pg_class'::regclass order by 1) from pg_class r where relnamespace = 'public'::regnamespace order by 1;
