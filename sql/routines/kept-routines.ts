@@ -7,7 +7,7 @@ import type { Backend } from '../session/backend.ts'
 import { type Grounded, grounded } from '../session/grounds.ts'
 
 const ROUTINES_MAX = 500
-const CATALOGS_MAX = 200
+const CATALOGS_MAX = 100
 
 interface Kept<T> extends Grounded<T> {
   readonly row: FunctionRow

@@ -26,11 +26,11 @@ const CHARACTERS_BETWEEN_SWEEPS = ALL_CHARACTERS / 10
 
 const weightOf = ({ text }: Statement): number => STATEMENT_CHARACTERS + text.length
 
+/** Their number is bounded through their sizes: with `max`, room for all would be made at once, for each tenant's path. */
 const statementsByText = () =>
   new LRUCache<string, Statement>({
-    max: CACHE_STATEMENTS,
     maxSize: CACHE_CHARACTERS,
-    sizeCalculation: ({ text }) => text.length + 1,
+    sizeCalculation: ({ text }) => Math.max(text.length, CACHE_CHARACTERS / CACHE_STATEMENTS),
   })
 
 /** Shared by all sessions that agree in database, search path and choice of plans. */

@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClientSession } from '../../sql/session/client-session.ts'
 import { makeStatement } from '../../sql/session/statement.ts'
 import { ownCaches } from '../../sql/session/statement-cache.ts'
+import { oid } from '../../storage/keys/brand.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 setFlagsFromString('--expose-gc')
@@ -26,6 +27,7 @@ async function run(sql: string): Promise<void> {
   expect(await embedded.ask(sql)).not.toContain('ERROR')
 }
 
+const PG_ATTRIBUTE = oid(1249)
 const ROUNDS = 50
 /** Those of the rounds before are long out of use. */
 const LAST_ROUNDS = 20
@@ -57,6 +59,23 @@ test.each<[string, (round: number) => string]>([
     await run(sql(round))
   })
   expect(kept).toBeLessThanOrEqual(REMEMBERED_MAX)
+})
+
+test('tables that a kept row of pg_class has shown go too', async () => {
+  const sql = `drop table if exists t; create table t (); select count(*) from pg_class where relkind = 'r'`
+  expect(await keptAfter(() => run(sql))).toBeLessThanOrEqual(REMEMBERED_MAX)
+})
+
+test('catalogs that plans hold alive do not all keep the rows of their system tables', async () => {
+  const held: [catalog: unknown, row: WeakRef<object>][] = []
+  for (let round = 0; round < 10; round++) {
+    await run('drop table if exists t; create table t (n int)')
+    const { catalog } = session
+    held.push([catalog, new WeakRef([...catalog.virtualRows(PG_ATTRIBUTE, session.context)].at(-1)!)])
+  }
+  await nextTurn()
+  collect()
+  expect(held.filter(([, row]) => row.deref() !== undefined).length).toBeLessThanOrEqual(REMEMBERED_MAX)
 })
 
 /** How many of the earlier rounds' tables t are still in memory. */

@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog.ts'
-import { Derived } from '../derived.ts'
+import { LargeDerived } from '../derived.ts'
 import { keyTriggersOf } from './key-triggers.ts'
 
 /** pg_attrdef has an oid of its own a row: made from the column's. */
@@ -29,7 +29,7 @@ interface Held<K extends Kind> {
   readonly part: NonNullable<ReturnType<(typeof PARTS)[K]>>[number]
 }
 
-const indexes = new Derived<Kind, Map<number, Held<Kind>>>()
+const indexes = new LargeDerived<Kind, Map<number, Held<Kind>>>()
 
 export function findPart<K extends Kind>(catalog: Catalog, kind: K, oid: number): Held<K> | undefined {
   const known = indexes.under(catalog)

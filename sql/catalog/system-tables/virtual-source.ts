@@ -3,7 +3,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { quoteIdent } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import type { Catalog, Descriptor, DescriptorKind } from '../catalog.ts'
-import { Derived } from '../derived.ts'
+import { LargeDerived } from '../derived.ts'
 import { parseAclItem, printAclItem } from '../privileges/acl.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
@@ -32,7 +32,7 @@ export function* userRows<K extends DescriptorKind>(
     if (!view.isBuiltin(kind, row.oid)) yield row
 }
 
-const byName = new Derived<DescriptorKind, Map<Value, Descriptor[]>>()
+const byName = new LargeDerived<DescriptorKind, Map<Value, Descriptor[]>>()
 
 /** In any schema. */
 function named<K extends DescriptorKind>(view: CatalogView, kind: K, wanted: Value): readonly RowOf[K][] {

@@ -11,7 +11,7 @@ import { quotesAll } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import { dataTable, decodeRow } from '../builtin/tsv.ts'
 import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
-import { Derived } from '../derived.ts'
+import { LargeDerived } from '../derived.ts'
 import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
 import type { CatalogView } from '../store/view.ts'
 import { keptRows } from './kept-rows.ts'
@@ -166,11 +166,11 @@ function* madeRows(records: Iterable<RowRecord>, columns: readonly string[]): It
   }
 }
 
-const wholeTables = new Derived<string, readonly Row[]>()
+const wholeTables = new LargeDerived<string, readonly Row[]>()
 /** Of one table. */
 const KEPT_ROWS_MAX = 50_000
 /** Rows of descriptors by one column. */
-const userIndexes = new Derived<string, ReadonlyMap<Value, readonly Row[]>>()
+const userIndexes = new LargeDerived<string, ReadonlyMap<Value, readonly Row[]>>()
 /** Rows hold printed expressions, so sessions with quote_all_identifiers have their own. */
 const keptAs = (name: string): string => (quotesAll() ? `"${name}"` : name)
 
