@@ -325,6 +325,16 @@ export function withoutImplicit(e: Expression): Expression {
   return e
 }
 
+/** The argument that an aggregate's sort key names: it may have been converted for the function, but has no COLLATE more. */
+export const argumentNamedBy = (args: readonly Expression[], key: Expression): Expression | undefined =>
+  args.find((arg) => sameExpression(unconverted(arg), key))
+
+function unconverted(e: Expression): Expression {
+  if (!('display' in e) || e.display !== 'implicit') return e
+  const inner = e.kind === 'call' ? e.args[0]! : e.arg
+  return inner.type === e.type ? e : unconverted(inner)
+}
+
 /** Without the casts around it that change neither its value nor its order. */
 export const stripRelabel = (e: Expression): Expression =>
   e.kind === 'relabel' && e.collation === undefined && signChange(e.arg.type, e.type) === undefined

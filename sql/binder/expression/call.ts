@@ -7,7 +7,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression, SortKey, WrittenArgument } from '../../plan/expression.ts'
 import type { FrameBound, Window } from '../../plan/query.ts'
-import { sameExpression, withoutImplicit } from '../../plan/walk.ts'
+import { argumentNamedBy, sameExpression, withoutImplicit } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID, PG_CATALOG } from '../../types/oids.ts'
 import { type BindContext, baseType, elementType, errorAt, mention, placeOf, typeName } from '../context.ts'
@@ -287,18 +287,19 @@ function aggregateCall(
   const args = ordered ? [] : plain
   const keys = ordered
     ? order.map((key, i) => ({ ...key, expression: resolved.args[directCount + i] ?? key.expression }))
-    : order
+    : order.map((key) => asArgument(b, args, key))
   if (node.agg_distinct) {
     for (const arg of args)
       if (b.catalog.btree(arg.type) === undefined)
         throw errorAt(b, '42883', `could not identify an equality operator for type ${typeName(b, arg.type)}`, location)
-    const among = (key: Expression) => args.some((arg) => sameExpression(withoutImplicit(arg), key))
-    if (keys.some((key) => !among(key.expression))) {
+    const among = (key: Expression) =>
+      argumentNamedBy(args, key) !== undefined || args.some((arg) => sameExpression(withoutImplicit(arg), key))
+    if (order.some((key) => !among(key.expression))) {
       throw errorAt(
         b,
         '42P10',
         'in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list',
-        placeOf(keys.find((key) => !among(key.expression))!.expression),
+        placeOf(order.find((key) => !among(key.expression))!.expression),
       )
     }
   }
@@ -318,6 +319,12 @@ function aggregateCall(
     type: resolved.type,
     typmod: -1,
   }
+}
+
+/** A key that names an argument sorts it as the function gets it: `string_agg` sorts a citext as text. */
+function asArgument(b: BindContext, args: readonly Expression[], key: SortKey): SortKey {
+  const expression = argumentNamedBy(args, key.expression)
+  return expression === undefined || b.catalog.btree(expression.type) === undefined ? key : { ...key, expression }
 }
 
 /** ORDER BY inside a call: by expression only. */

@@ -6,6 +6,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { AggregateCall, Call, Expression, SortKey } from '../../plan/expression.ts'
 import type { Window } from '../../plan/query.ts'
+import { argumentNamedBy } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { DEFAULT_SETTINGS } from '../../types/settings.ts'
@@ -446,6 +447,7 @@ function printCall(p: Printer, e: Call, implicit: boolean): void {
   else
     e.written.forEach(({ place, name }, i) => {
       if (i > 0) p.text += ', '
+      if (e.variadic && i === e.written!.length - 1) p.text += 'VARIADIC '
       if (name !== undefined) p.text += `${quoteIdentifier(name)} => `
       printExpression(p, e.args[place]!, true)
     })
@@ -683,14 +685,25 @@ function printAggregate(p: Printer, e: AggregateCall): void {
     printSortKeys(p, e.orderBy)
   } else {
     if (e.star) p.text += '*'
-    else printArguments(p, e.args, e.variadic)
+    else printArguments(p, e.args, e.variadic || takesArray(p, e.function))
     if (e.orderBy.length > 0) {
       p.text += ' ORDER BY '
-      printSortKeys(p, e.orderBy)
+      // Views stored by earlier releases have keys without their arguments' casts, which DISTINCT would refuse.
+      const asArgument = (key: SortKey) => ({
+        ...key,
+        expression: argumentNamedBy(e.args, key.expression) ?? key.expression,
+      })
+      printSortKeys(p, e.distinct ? e.orderBy.map(asArgument) : e.orderBy)
     }
   }
   printFilter(p, e.filter)
   p.text += ')'
+}
+
+/** Whether its variadic arguments are bound as one array, however they were written. */
+function takesArray(p: Printer, fn: Oid): boolean {
+  const { variadic } = p.scope.catalog.function(fn)!
+  return variadic !== 0 && variadic !== OID.any
 }
 
 function printFilter(p: Printer, filter: Expression | undefined): void {
@@ -731,7 +744,7 @@ function printSortKeys(p: Printer, keys: readonly SortKey[]): void {
 function printWindowCall(p: Printer, e: Extract<Expression, { kind: 'window' }>): void {
   p.text += `${functionName(p, e.function)}(`
   if (e.star) p.text += '*'
-  else printArguments(p, e.args, false)
+  else printArguments(p, e.args, takesArray(p, e.function))
   printFilter(p, e.filter)
   p.text += ') OVER '
   const level = p.levels[0]
