@@ -119,9 +119,11 @@ export function partsOf(e: Expression): readonly Expression[] {
     case 'call':
     case 'coalesce':
     case 'min-max':
-    case 'aggregate':
     case 'window':
       return e.args
+    case 'aggregate':
+      // WITHIN GROUP with one key gives values of that key.
+      return e.args.length === 0 && e.orderBy.length === 1 ? [...e.directArgs, e.orderBy[0]!.expression] : e.args
     case 'nullif':
     case 'distinct':
     case 'any-array':

@@ -27,6 +27,7 @@ import {
   errorAt,
   located,
   mention,
+  ownPlace,
   placeOf,
   typeName,
 } from '../context.ts'
@@ -200,6 +201,11 @@ export function coerceType(
       if (read.kind === 'const' && DATETIME.has(read.type) && read.type !== OID.interval && read.value !== null)
         b.mentions?.push({ kind: 'moment', location: placeOf(e) ?? -1, type: read.type, value: read.value })
       return located(read, place)
+    }
+    if (e.kind === 'relabel' && e.collation !== undefined) {
+      const read = coerceType(b, e.arg, target, typmod, context, display, location)
+      const hasCollation = (b.catalog.typeRow(elementType(b, target) || target)?.collation ?? 0) !== 0
+      return hasCollation ? located(collated(b, read, e.collation), ownPlace(e)) : read
     }
     if (e.kind === 'param') {
       const known = b.parameters[e.index - 1] ?? 0
@@ -623,6 +629,33 @@ function settleContainers(b: BindContext, family: Family): boolean {
   }
   return family.array === 0 || family.array === OID.anyarray || agree('element', elementType(b, family.array))
 }
+
+/** By each `'…' COLLATE c`: the same while its literal has no type. */
+const untypedForms = new WeakMap<Expression, Expression>()
+
+/** `e COLLATE collation`. A literal is text, unless an operator asks for it `untyped`. */
+export function collated(b: BindContext, e: Expression, collation: Oid): Expression {
+  const around = (arg: Expression): Expression => ({
+    kind: 'relabel',
+    arg,
+    display: 'implicit',
+    type: arg.type,
+    typmod: arg.typmod,
+    collation,
+  })
+  const settled = around(settleUnknown(b, e))
+  if (e.kind === 'const' && e.type === OID.unknown) untypedForms.set(settled, around(e))
+  return settled
+}
+
+export function untyped(e: Expression): Expression {
+  const form = untypedForms.get(e)
+  return form === undefined ? e : located(form, ownPlace(e))
+}
+
+/** Beside a string, a literal with COLLATE is resolved as a bare one: as text it would make a char(n) or citext compare as text. */
+export const untypedBeside = (b: BindContext, e: Expression, other: Oid): Expression =>
+  untypedForms.has(e) && b.catalog.typeRow(other)?.category === 'S' ? untyped(e) : e
 
 /** An unknown literal or parameter that nothing else settled becomes text. */
 export const settleUnknown = (b: BindContext, e: Expression): Expression =>

@@ -33,6 +33,7 @@ import {
   coerceTo,
   coerceToBoolean,
   coerceToCommon,
+  collated,
   commonTypeOf,
   commonTypmod,
   findPathway,
@@ -40,6 +41,7 @@ import {
   parentTable,
   selectCommonType,
   settleUnknown,
+  untypedBeside,
 } from './coerce.ts'
 import { bindColumn } from './column.ts'
 import {
@@ -176,12 +178,7 @@ const HANDLERS: Handlers = {
     if (arg.type !== OID.unknown && (b.catalog.typeRow(elementType(b, type) || type)?.collation ?? 0) === 0) {
       throw errorAt(b, '42804', `collations are not supported by type ${typeName(b, arg.type)}`, node.location)
     }
-    const settled = settleUnknown(b, arg)
-    const { type: settledType, typmod } = settled
-    return located(
-      { kind: 'relabel', arg: settled, display: 'implicit', type: settledType, typmod, collation },
-      node.location,
-    )
+    return located(collated(b, arg, collation), node.location)
   },
   SQLValueFunction: (b, _, node) => {
     const op = SQL_VALUES[node.op!]
@@ -439,7 +436,7 @@ function bindIn(b: BindContext, scope: Scope, node: A_Expr, op: OperatorName): E
   const rows = isRow(node.lexpr)
   const bound = items.map((item) => bindExpression(b, scope, item))
   const isPlain = bound.map((e, i) => !rows && bound.length > 1 && !isRow(items[i]) && !containsVar(e))
-  const plain = bound.filter((_, i) => isPlain[i])
+  const plain = bound.filter((_, i) => isPlain[i]).map((e) => untypedBeside(b, e, left.type))
   const rest = plain.length > 1 ? bound.filter((_, i) => !isPlain[i]) : bound
   const tests: Expression[] = []
   if (plain.length > 1) {

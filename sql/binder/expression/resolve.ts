@@ -18,7 +18,7 @@ import {
   requireRoutineNamespace,
   typeName,
 } from '../context.ts'
-import { canCoerce, coerceType, isPolymorphic, resolvePolymorphic } from './coerce.ts'
+import { canCoerce, coerceType, isPolymorphic, resolvePolymorphic, untyped, untypedBeside } from './coerce.ts'
 import { text } from './constant.ts'
 
 interface Candidate {
@@ -233,9 +233,16 @@ export function bindBinary(
   right: Expression,
   location?: number,
 ): Expression {
-  const row = findBinaryOperator(b, op, left.type, right.type, location)
-  if (row === undefined) throw operatorMissing(b, op, left.type, right.type, location)
-  return operatorCall(b, row, [left, right], location)
+  const callWith = (l: Expression, r: Expression): Expression | undefined => {
+    const row = findBinaryOperator(b, op, l.type, r.type, location)
+    return row && operatorCall(b, row, [l, r], location)
+  }
+  const call =
+    callWith(untypedBeside(b, left, right.type), untypedBeside(b, right, left.type)) ??
+    callWith(left, right) ??
+    callWith(untyped(left), untyped(right))
+  if (call === undefined) throw operatorMissing(b, op, left.type, right.type, location)
+  return call
 }
 
 export function bindPrefix(b: BindContext, op: OperatorName, right: Expression, location?: number): Expression {
