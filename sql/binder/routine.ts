@@ -81,10 +81,10 @@ export function bindRoutineResult(
   }
   const relation = composite ? b.catalog.relation(b.catalog.typeRow(baseType(b, wanted))!.relation) : undefined
   const fields = relation?.columns.filter((column) => !column.dropped)
-  const types =
-    fields?.map((field) => field.type) ?? (outs.types.length > 0 ? outs.types : listed?.map(({ type }) => type))
-  const names =
-    fields?.map((field) => field.name) ?? (outs.types.length > 0 ? outs.names : (listed ?? []).map(({ name }) => name))
+  // A function's only OUT parameter is its result, not a field of it.
+  const hasOuts = outs.types.length > (row.kind === 'p' ? 0 : 1)
+  const types = fields?.map((field) => field.type) ?? (hasOuts ? outs.types : listed?.map(({ type }) => type))
+  const names = fields?.map((field) => field.name) ?? (hasOuts ? outs.names : (listed ?? []).map(({ name }) => name))
   if (types === undefined) {
     // RETURNS record: whatever comes.
     const settled = columns.map((column) => (column.type === OID.unknown ? OID.text : column.type))

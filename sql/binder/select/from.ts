@@ -507,7 +507,7 @@ function functionColumns(
   if (definitions.length > 0) {
     if (call.type !== OID.record)
       throw errorAt(b, '42601', 'a column definition list is only allowed for functions returning "record"')
-    if (call.kind === 'call' && outColumns(b, call.function, call.type) !== undefined)
+    if (call.kind === 'call' && (outColumns(b, call.function, call.type)?.length ?? 0) > 1)
       throw errorAt(b, '42601', 'a column definition list is redundant for a function with OUT parameters')
     const columns = definitions.map((definition) => {
       if (!('ColumnDef' in definition)) throw notSupported('this column definition')

@@ -527,8 +527,11 @@ function printList<T>(p: Printer, list: readonly T[], print: (each: T, i: number
   })
 }
 
+/** It takes two OUT parameters to describe a record. */
 const needsDefinition = (p: Printer, call: Expression): boolean =>
-  call.kind === 'call' && call.type === OID.record && p.scope.catalog.function(call.function)?.allArgTypes === undefined
+  call.kind === 'call' &&
+  call.type === OID.record &&
+  (p.scope.catalog.function(call.function)?.argModes ?? []).filter((mode) => 'obt'.includes(mode)).length < 2
 
 function columnDefinitions(p: Printer, columns: Relation['columns']): string {
   const { catalog } = p.scope
