@@ -22,6 +22,7 @@ import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { requireColumn, withColumn } from '../alter-target.ts'
 import { binder, CLASS, current, type Ddl, describe, lockRelation, notice, update } from '../context.ts'
+import type { ObjectAddress } from '../drop/depend.ts'
 import { dependencyGraph } from '../drop/dependency-graph.ts'
 import { drop } from '../drop/drop.ts'
 import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
@@ -147,14 +148,16 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
     if (command.missing_ok !== true) throw sqlError('42703', message)
     return notice(ddl, `${message}, skipping`)
   }
-  await drop(
-    ddl,
-    [{ classOid: CLASS.relation, object: table.oid, sub: column.number }],
-    command.behavior === 'DROP_CASCADE',
-  )
+  // All at once: the children's defaults depend on a sequence that goes with the parent's column.
+  await drop(ddl, await goingWith(ddl, table, column, only), command.behavior === 'DROP_CASCADE')
+}
+
+/** The column, and those below that have no other reason to be. The others count one parent less. */
+async function goingWith(ddl: Ddl, table: RelationRow, column: ColumnRow, only: boolean): Promise<ObjectAddress[]> {
+  const going: ObjectAddress[] = [{ classOid: CLASS.relation, object: table.oid, sub: column.number }]
   for (const { oid: child } of await childrenOf(ddl, table)) {
     const below = current(ddl, child)
-    const own = findColumn(below, command.name!)
+    const own = findColumn(below, column.name)
     if (own === undefined) continue
     const { inheritance: _, ...rest } = own
     const kept = afterParentsDrop(own, only)
@@ -162,9 +165,10 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
     else {
       refuseKeyColumn(below, own.name, 'drop')
       update(ddl, withColumn(below, rest))
-      await dropColumn(ddl, current(ddl, child), command, false)
+      going.push(...(await goingWith(ddl, current(ddl, child), rest, false)))
     }
   }
+  return going
 }
 
 // ── ALTER COLUMN TYPE ──────────────────────────────────────────────────────────────────────────────────────────
