@@ -70,6 +70,8 @@ export class ForeignQueue {
   #verified: Map<ForeignKey, Set<Key>> | undefined
   /** By table: the triggers above it that have transition tables, and how its rows become theirs. */
   #gatherers: Map<Oid, { readonly triggers: TriggerRun; readonly place: Destination }[]> | undefined
+  /** Whose transition tables get the rows: the table first asked for, then that of each foreign key's action in turn. */
+  #named: RelationRow | undefined
   /** The row that is being inserted comes from another partition. */
   isMoving = false
   #events: Event[] = []
@@ -86,6 +88,7 @@ export class ForeignQueue {
   table(table: RelationRow): TableRun {
     let run = this.#tables.get(table.oid)
     if (run !== undefined) return run
+    this.#named ??= table
     run = new TableRun(tableWriter(table, this.#env), this.#x, this)
     this.#tables.set(table.oid, run)
     const { triggers } = run
@@ -103,7 +106,8 @@ export class ForeignQueue {
   #gather({ table }: TableWriter, operation: TriggerOperation, old: Row | undefined, row: Row | undefined): void {
     if (this.#gatherers === undefined) return
     for (const { triggers, place } of this.#gatherers.get(table.oid) ?? [])
-      triggers.gather(operation, old && place.outside(old as MutableRow), row && place.outside(row as MutableRow))
+      if (triggers === this.#tables.get(this.#named!.oid)?.triggers)
+        triggers.gather(operation, old && place.outside(old as MutableRow), row && place.outside(row as MutableRow))
   }
 
   // ---- what happened
@@ -120,14 +124,14 @@ export class ForeignQueue {
   inserted(writer: TableWriter, key: Key, row: Row): void {
     for (const constraint of writer.foreignKeys)
       if (this.#fires(writer, constraint, 'child-insert')) this.#child(writer, constraint, key, row)
-    this.#tell(this.#triggers(writer)?.after('insert', undefined, row))
+    this.#tell(this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row))
     if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
   }
 
   /** `isOwn`: the transaction itself has written `old`. */
   updated(writer: TableWriter, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
     this.#referencesChanged(writer, old, newKey, row, isOwn)
-    this.#tell(this.#triggers(writer)?.after('update', old, row))
+    this.#tell(this.#triggers(writer)?.after(this.#named!, 'update', old, row))
     this.#gather(writer, 'update', old, row)
   }
 
@@ -161,7 +165,7 @@ export class ForeignQueue {
     for (const { table, constraint } of writer.referencing)
       if ((!moves || constraint.parent === undefined) && this.#fires(writer, constraint, 'parent-delete'))
         this.#parent(this.#foreignKey(table, constraint), old, undefined)
-    this.#tell(this.#triggers(writer)?.after('delete', old, undefined))
+    this.#tell(this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined))
     if (!moves) this.#gather(writer, 'delete', old, undefined)
   }
 
@@ -342,6 +346,7 @@ export class ForeignQueue {
     }
     const whole = this.table(fk.childTable)
     if (whole.triggers !== undefined) yield* whole.triggers.begin(operation)
+    this.#named = fk.childTable
     for (const part of parts) {
       const run = this.table(part.childTable)
       const { written } = x.txn

@@ -139,10 +139,18 @@ export class TriggerRun {
     return now ?? (old as MutableRow)
   }
 
-  /** What AFTER … FOR EACH ROW is to be told of a row; undefined: nothing. */
-  after(operation: TriggerOperation, old: Row | undefined, row: Row | undefined): Happened | undefined {
+  /** What AFTER … FOR EACH ROW is to be told of a row; undefined: nothing. `named`: the statement's table, this or one above. */
+  after(
+    named: RelationRow,
+    operation: TriggerOperation,
+    old: Row | undefined,
+    row: Row | undefined,
+  ): Happened | undefined {
     const all = this.#wanted('after', 'row', operation)
-    const isGathered = this.hasTransitions && this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))
+    const isGathered =
+      this.hasTransitions &&
+      named.oid === this.#table.oid &&
+      this.#triggers.some(({ trigger }) => readsChanges(trigger, operation))
     if (all.length === 0 && !isGathered) return undefined
     const [before, now] = [old?.slice(0, this.#width), row?.slice(0, this.#width)]
     let changes: Changes | undefined
