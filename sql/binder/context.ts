@@ -5,6 +5,7 @@
 
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { isAlsoIn } from '../catalog/extensions/extension-home.ts'
 import { isTemporarySchema, namespaceNamed } from '../catalog/names.ts'
 import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
 import type { Expression } from '../plan/expression.ts'
@@ -274,7 +275,9 @@ export const arrayTypeOf = (b: BindContext, element: Oid): Oid => b.catalog.type
 export function findRelation(b: BindContext, schema: string | undefined, name: string): RelationRow | undefined {
   if (schema !== undefined) {
     const namespace = namespaceNamed(b, schema)
-    return namespace && b.catalog.relationByName(namespace, name)
+    if (namespace === undefined) return undefined
+    const own = b.catalog.relationByName(namespace, name)
+    return own ?? (isAlsoIn(b.catalog, namespace, name) ? b.catalog.relationByName(PG_CATALOG, name) : undefined)
   }
   for (const namespace of b.searchPath) {
     const found = b.catalog.relationByName(namespace, name)

@@ -5,8 +5,9 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { FunctionRow, OperatorRow } from '../../catalog/catalog.ts'
+import { isAlsoIn } from '../../catalog/extensions/extension-home.ts'
 import type { Display, Expression } from '../../plan/expression.ts'
-import { OID } from '../../types/oids.ts'
+import { OID, PG_CATALOG } from '../../types/oids.ts'
 import {
   arrayTypeOf,
   type BindContext,
@@ -294,9 +295,12 @@ export function functionsNamed(
   location?: number,
 ): FunctionRow[] {
   const namespace = schema === undefined ? undefined : requireRoutineNamespace(b, schema, location)
-  return b.catalog
-    .functionsByName(name)
-    .filter((row) => (namespace === undefined ? pathRank(b, row.namespace) >= 0 : row.namespace === namespace))
+  const all = b.catalog.functionsByName(name)
+  if (namespace === undefined) return all.filter((row) => pathRank(b, row.namespace) >= 0)
+  const own = all.filter((row) => row.namespace === namespace)
+  return own.length === 0 && isAlsoIn(b.catalog, namespace, name)
+    ? all.filter((row) => row.namespace === PG_CATALOG)
+    : own
 }
 
 /** Each with its parameters' types in the order of the call. */

@@ -75,6 +75,11 @@ export function seenSchema(catalog: Pick<Catalog, 'extensions'>, kind: HomedKind
   return namespace
 }
 
+/** What pg_stat_statements brings stays in pg_catalog, but queries also find it under the schema of the extension. */
+export const isAlsoIn = (catalog: Pick<Catalog, 'extensions'>, namespace: Oid, name: string): boolean =>
+  name.startsWith('pg_stat_statements') &&
+  [...catalog.extensions()].some((row) => row.name === 'pg_stat_statements' && row.namespace === namespace)
+
 /** Catalogs that hold rows of extensions: what their objects are, and the column that names their schema. */
 export const HOMED_TABLES: Readonly<Record<string, readonly [kind: HomedKind, column: string | undefined]>> = {
   pg_type: ['type', 'typnamespace'],

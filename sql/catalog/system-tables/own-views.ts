@@ -406,6 +406,7 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
   { oid: BACKUP_FUNCTION_OIDS.end, name: 'alopex_backup_end' },
   { oid: 15_979, name: 'alopex_changed_since_snapshot', arguments: [['relation', 'regclass']], result: BOOL },
   { oid: 15_935, name: 'alopex_follow', arguments: [['statement', 'text']] },
+  { oid: 15_966, name: 'pg_stat_statements', arguments: [['showtext', 'bool']], output: STATEMENT_COLUMNS },
   { oid: 15_964, name: 'pg_stat_statements_reset', acl: '{postgres=X/postgres}' },
   {
     oid: 15_965,

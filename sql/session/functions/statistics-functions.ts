@@ -148,7 +148,7 @@ function queryId(query: string): bigint {
 
 const int64 = (value: bigint): Int64 => (Number.isSafeInteger(Number(value)) ? Number(value) : value)
 
-function* statementRows(session: Backend): Iterable<readonly Value[]> {
+function* statementRows(session: Backend, showsText: boolean): Iterable<readonly Value[]> {
   const mine = memberships(session.catalog, session.userOid, true)
   const seesAll = session.isSuperuser || mine.has(READ_ALL_STATS)
   for (const counts of session.server.statements.all()) {
@@ -158,7 +158,7 @@ function* statementRows(session: Backend): Iterable<readonly Value[]> {
       dbid: counts.database,
       toplevel: true,
       queryid: visible ? int64(queryId(counts.query!)) : null,
-      query: visible ? counts.query! : '<insufficient privilege>',
+      query: !showsText ? null : visible ? counts.query! : '<insufficient privilege>',
       calls: counts.calls,
       total_exec_time: counts.totalMs,
       min_exec_time: counts.minimumMs,
@@ -189,7 +189,8 @@ function resetStatements(session: Backend, user: number, database: number, query
 }
 
 const STATEMENT_FUNCTIONS: FunctionTable = {
-  ...rowsOfSession('alopex_statements', statementRows),
+  ...rowsOfSession('alopex_statements', (session) => statementRows(session, true)),
+  ...rowsOfSession('pg_stat_statements', statementRows),
   ...rowsOfSession('alopex_statements_info', ({ server: { statements } }) => [
     [statements.forgotten, statements.resetAt],
   ]),
