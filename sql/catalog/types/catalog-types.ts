@@ -1,7 +1,7 @@
 /**
  * Types that only system catalogs have, and that show what the server keeps: aclitem, pg_node_tree (SQL text here),
- * anyarray and statistics. Values are held as their text; where PostgreSQL refuses input it is refused here, and nothing
- * of these types can be stored in a table.
+ * anyarray and statistics. Values are held as their text; where PostgreSQL refuses input it is refused here.
+ * A table stores that text, so a stored aclitem keeps the names that its roles had.
  */
 import { oid } from '../../../storage/keys/brand.ts'
 import { arrayType } from '../../types/array/array.ts'
@@ -42,12 +42,11 @@ function textType(number: number, name: string, input: Input): Type {
     hashKey: (value) => value as string,
     storage: {
       kind: 'bytes',
-      write() {
-        throw notSupported(`storing values of type ${name}`)
+      write(value, to) {
+        if (typeof value !== 'string') throw notSupported(`storing values of type ${name}`)
+        to.text(value)
       },
-      read() {
-        throw notSupported(`storing values of type ${name}`)
-      },
+      read: (from, start, end) => from.toString('utf8', start, end),
     },
   }
 }
