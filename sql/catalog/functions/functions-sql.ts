@@ -7,16 +7,17 @@ import { notSupported } from '../../types/error.ts'
 import { type FunctionBody, type FunctionTable, functionBodies, scalar, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { type ArrayValue, type Interval, RecordValue, type Value } from '../../types/value.ts'
-import { CLASS } from '../classes.ts'
+import { CLASS, isSharedClass } from '../classes.ts'
 import { formatType } from '../names.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
 
 const comment = (c: CatalogCallContext, classOid: Oid, object: number, sub = 0): Value =>
   c.catalog.comment(classOid, oid(object), sub) ?? null
 
-/** The comment on an object of any class: oids are unique enough for the old one-argument form. */
+/** The comment on any object of this database: oids are unique enough for the old one-argument form. */
 function anyComment(c: CatalogCallContext, object: number): Value {
   for (const classOid of Object.values(CLASS)) {
+    if (isSharedClass(classOid)) continue
     const text = c.catalog.comment(classOid, oid(object), 0)
     if (text !== undefined) return text
   }
