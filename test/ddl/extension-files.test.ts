@@ -325,3 +325,22 @@ SELECT to_regclass('public.seen') IS NULL AS gone;
     "
   `)
 })
+
+test('an update needs, and then depends on, what the control file requires by then', async () => {
+  const write = (name: string, text: string) => writeFileSync(join(folder, name), text)
+  write('grown.control', "default_version = '1'\n")
+  write('grown--1.sql', '')
+  write('grown--1--2.sql', '')
+  const server = await openMemory()
+  const session = await server.connect()
+  await runScript(session, `SET alopex.extension_path = '${folder}';\nCREATE EXTENSION grown`)
+  write('grown.control', "default_version = '2'\nrequires = hstore\n")
+  const update = 'ALTER EXTENSION grown UPDATE;\n'
+  const text = await runScript(session, `${update}CREATE EXTENSION hstore;\n${update}DROP EXTENSION hstore`)
+  await session.close()
+  await server.close()
+  expect(text.match(/^ERROR.*/gm)).toEqual([
+    'ERROR:  42704: required extension "hstore" is not installed',
+    'ERROR:  2BP01: cannot drop extension hstore because other objects depend on it',
+  ])
+})

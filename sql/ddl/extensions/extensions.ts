@@ -185,7 +185,14 @@ async function update(ddl: Ddl, row: ExtensionRow, wanted: string | undefined): 
       `extension "${row.name}" has no update path from version "${row.version}" to version "${version}"`,
     )
   const scripts = scriptsTo(files, row.version, version)
+  ddl.editor.put('extension', { ...row, requires: files.requires.map((name) => installed(ddl, name)) })
   await runScripts(ddl, row.oid, files, ddl.editor.namespace(row.namespace)!.name, scripts)
+}
+
+function installed(ddl: Ddl, required: string): Oid {
+  const row = extensionNamed(ddl, required)
+  if (row === undefined) throw sqlError('42704', `required extension "${required}" is not installed`)
+  return row.oid
 }
 
 /** ALTER EXTENSION … SET SCHEMA: what is built in is seen where the extension is. */
