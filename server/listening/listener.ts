@@ -180,7 +180,7 @@ class PgListener implements Listener {
     // What clients have sent until now is read and answered: one that has said goodbye is not told off.
     await wholeTurn()
     const goodbye = sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' })
-    for (const connection of this.#running) connection.terminate(goodbye)
+    for (const connection of this.#running) connection.terminate(goodbye, graceMs)
     const until = Date.now() + graceMs
     while (this.#running.size > 0 && Date.now() < until) await delay(10)
     for (const connection of this.#running) connection.interrupt()

@@ -66,6 +66,8 @@ const BACKLOG_BYTES_MAX = 256 * 1024
 const MESSAGES_PER_TURN = 1000
 /** How long a client may take to read the last message before its socket is destroyed. */
 const FAREWELL_MS = 2000
+/** How long a session that is terminated waits for the primary's answer to what it has passed on. */
+const LAST_ANSWERS_MS = 2000
 
 /** Errors of these messages skip to Sync; those of the others are followed by ReadyForQuery. */
 const EXTENDED = new Set([BIND, CLOSE, DESCRIBE, EXECUTE, FLUSH, PARSE])
@@ -103,6 +105,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #message = 0
   #copy: CopySource | undefined
   #relay: Relay | undefined
+  #lastAnswersMs = LAST_ANSWERS_MS
   /** In a cluster: so many bytes had come when this node was last known to have the newest state. */
   #confirmedBytes = 0
   /** Transactions until it is offered to other threads (0: never); and while one has its socket, what stands in for that. */
@@ -651,13 +654,28 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
 
   /** The session or the server wants the connection to end: now when it is idle, else after the message being answered. */
-  terminate(error: Error): void {
+  terminate(error: Error, lastAnswersMs = LAST_ANSWERS_MS): void {
+    this.#lastAnswersMs = lastAnswersMs
     const farewell = error instanceof SqlError ? error : this.#internalError(error)
     if (this.#busy || this.#absence !== undefined) {
       this.#farewell ??= farewell
       if (this.#state === 'open') this.#state = 'closing'
       this.#absence?.away.recall()
-    } else this.#end(farewell)
+    } else this.#endWhenAnswered(farewell)
+  }
+
+  /** What was passed on to the primary may commit there, whatever becomes of the session here. */
+  #endWhenAnswered(farewell: SqlError): void {
+    if (this.#state === 'closed') return
+    const answered = this.#relay?.lastAnswers(this.#lastAnswersMs)
+    if (answered === undefined) {
+      this.#end(this.#relay?.farewell(farewell) ?? farewell)
+      return
+    }
+    this.#farewell = farewell
+    this.#state = 'closing'
+    this.#busy = true
+    this.#wait(answered)
   }
 
   /** Makes a running statement fail, so that a `terminate` before takes effect. */
@@ -686,7 +704,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     }
     const farewell = this.#farewell
     if (farewell !== undefined) {
-      this.#end(farewell)
+      this.#endWhenAnswered(farewell)
       return
     }
     this.#state = 'closed'

@@ -23,7 +23,7 @@ import { ANYWHERE, type Reach } from '../../../sql/session/nodes/reach.ts'
 import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
 import type { MaybePromise, Session, Signature } from '../../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../../sql/session/sqlstate-of.ts'
-import { sqlError } from '../../../sql/types/error.ts'
+import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import {
   BIND,
   CLOSE,
@@ -146,6 +146,8 @@ export class Relay {
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
   #quiet: Quiet | undefined
+  /** Set once the session is ending: stops the wait for the primary's last answers. */
+  #stopWaiting: (() => void) | undefined
   #parts: Buffer[] = []
   #partsBytes = 0
 
@@ -535,6 +537,7 @@ export class Relay {
     this.#partsBytes = bytes.length - at
     const { output } = this.#host
     output.flush()
+    if (!this.#mayCommit) this.#stopWaiting?.()
     const slow = this.#trunk && output.flow()
     if (slow !== undefined) this.#trunk?.holdFor(slow)
   }
@@ -558,7 +561,7 @@ export class Relay {
       this.#doubts.ready(this.#batch, this.#owed)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
-        this.#passage.told(this.#isForGood)
+        if (this.#stopWaiting === undefined) this.#passage.told(this.#isForGood)
       }
       const returning = this.#owed === 0 ? this.#returning : undefined
       const isWhole = !(returning?.isOwn && this.#hasFailed)
@@ -628,6 +631,7 @@ export class Relay {
     this.#partsBytes = 0
     this.#quiet?.reject(sqlError('57P03', 'the other node has closed the connection'))
     this.#quiet = undefined
+    this.#stopWaiting?.()
     if (this.#isPassing && this.#passage.isOfPrimary) this.#failQueries()
     else if ((this.#isPassing || this.#isForGood) && this.#owed === 0 && !this.#isUnsynced)
       this.#host.terminate(
@@ -636,16 +640,43 @@ export class Relay {
           detail: 'No statement was under way; an open transaction was rolled back.',
         }),
       )
-    else if (this.#isPassing)
-      this.#host.terminate(
-        sqlError('08007', 'the connection to the primary was lost', {
-          severity: 'FATAL',
-          detail:
-            this.#committing === undefined
-              ? 'The primary had not told of a commit, but may have begun one.'
-              : askOutcome(this.#committing),
-        }),
-      )
+    else if (this.#isPassing) this.#host.terminate(this.#unknownOutcome())
+  }
+
+  #unknownOutcome(): SqlError {
+    const why =
+      this.#line === undefined
+        ? 'the connection to the primary was lost'
+        : 'terminating connection before the primary has answered'
+    return sqlError('08007', why, {
+      severity: 'FATAL',
+      detail:
+        this.#committing === undefined
+          ? 'The primary had not told of a commit, but may have begun one.'
+          : askOutcome(this.#committing),
+    })
+  }
+
+  /** The primary has messages that it has not answered, and can finish them without the client. */
+  get #mayCommit(): boolean {
+    return this.#isPassing && !this.#passage.isOfPrimary && !this.#isCopying && (this.#owed > 0 || this.#isUnsynced)
+  }
+
+  /** Before the session ends: waits, only once, until the client has the answers to what was passed on. */
+  lastAnswers(limitMs: number): Promise<void> | undefined {
+    if (!this.#mayCommit || this.#line === undefined || this.#stopWaiting !== undefined) return undefined
+    return new Promise((resolve) => {
+      const timer = setTimeout(resolve, limitMs)
+      this.#stopWaiting = () => {
+        clearTimeout(timer)
+        resolve()
+      }
+    })
+  }
+
+  /** A client takes any error but 08007 to mean that its statement has failed. */
+  farewell(wanted: SqlError): SqlError {
+    return this.#mayCommit ? this.#unknownOutcome() : wanted
   }
 
   /** The replica is gone. What was asked of it can be asked again: the session goes on. */

@@ -1,0 +1,51 @@
+/** A replica's session that is ended while the primary works for it is never told 57P01 of a write that commits. */
+import { expect, test } from 'vitest'
+import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+
+async function startPair(mode: string) {
+  const start = nodeStarter()
+  const primary = await start('a', '--mode', mode)
+  await ask(primary, 'create table t (n int)')
+  return { start, primary, replica: await start('b', '--mode', 'replica', ...following(primary)) }
+}
+
+const outcomeOf = (query: Promise<unknown>): Promise<string> =>
+  query.then(
+    () => 'done',
+    ({ code }) => code,
+  )
+
+test.each(['primary', 'cluster'])('pg_terminate_backend during a commit: %s', { timeout: LIMIT_MS }, async (mode) => {
+  const { primary, replica } = await startPair(mode)
+  const admin = await connect(replica)
+  for (let n = 0; n < 20; n++) {
+    const client = await connect(replica)
+    await client.query('begin')
+    const { pid } = (await client.query(`insert into t values (${n}) returning pg_backend_pid() as pid`)).rows[0]
+    const committing = outcomeOf(client.query('commit'))
+    await admin.query(`select pg_terminate_backend(${pid})`)
+    const outcome = await committing
+    await untilAnswer(primary, `select from pg_stat_activity where pid = ${pid}`, [])
+    if (outcome !== '08007')
+      expect(await ask(primary, `select from t where n = ${n}`), outcome).toHaveLength(Number(outcome === 'done'))
+  }
+})
+
+test('a replica that is stopped waits for what it has passed on, for a time', { timeout: LIMIT_MS }, async () => {
+  const { start, primary, replica } = await startPair('primary')
+  await start('c', '--mode', 'replica', ...following(primary))
+  await untilAnswer(primary, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  const holder = await connect(primary)
+  await holder.query('select pg_advisory_lock(1), pg_advisory_lock(2)')
+  const write = async (n: number) =>
+    outcomeOf((await connect(replica)).query(`insert into t select ${n} from pg_advisory_xact_lock(${n})`))
+  const outcomes = Promise.all([write(1), write(2)])
+  await untilAnswer(primary, 'select count(*)::int from pg_locks where not granted', [[2]])
+  const idle = await connect(replica)
+  const toldOff = new Promise((resolve) => idle.once('error', resolve))
+  const stopped = replica.stop()
+  expect(await toldOff).toMatchObject({ code: '57P01' })
+  await holder.query('select pg_advisory_unlock(1)')
+  expect(await outcomes).toEqual(['done', '08007'])
+  await stopped
+})
