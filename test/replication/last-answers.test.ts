@@ -49,3 +49,19 @@ test('a replica that is stopped waits for what it has passed on, for a time', { 
   expect(await outcomes).toEqual(['done', '08007'])
   await stopped
 })
+
+test('a write that has not been sent yet waits for the next primary', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await startPair('primary')
+  const sessions = []
+  for (const before of ['begin', "set timezone = 'Asia/Tokyo'"]) {
+    const client = await connect(replica)
+    await client.query('delete from t')
+    await client.query(before)
+    sessions.push(client)
+  }
+  process.kill(primary.pid, 'SIGSTOP')
+  const errors = sessions.map((client) => client.query('insert into t values (1)').catch(({ message }) => message))
+  await ask(replica, 'select pg_sleep(0.5)')
+  await primary.kill()
+  for (const error of errors) expect(await error).toContain('too few nodes are there to elect another one')
+})

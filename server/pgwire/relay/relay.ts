@@ -74,6 +74,8 @@ const DISCARD_ALL = /^\s*discard\s+all\s*;?\s*\0$/i
 const SHORT_BYTES = 128
 /** So long a login or a SET waits for a replica that no query has asked for yet. */
 const PROMPT_MS = 100
+/** How often a session is set up on the primary, if the connection is lost each time. */
+const SETUPS_MAX = 3
 
 /** Waits for answers that are not for the client. */
 interface Quiet {
@@ -110,6 +112,8 @@ export class Relay {
   /** Its socket. */
   #trunk: Trunk | undefined
   #hasCalled = false
+  /** What a query of this connection's own has failed with, when the line was last lost. */
+  #loss: SqlError | undefined
   /** Since the login. */
   #calling: Promise<boolean> | undefined
   #isClosed = false
@@ -377,21 +381,34 @@ export class Relay {
   async #begin(block?: string): Promise<boolean> {
     await this.#calling
     const sets = this.#passage.giveUpSettings()
-    if (!(await this.#call(() => this.#passage.connect()))) return false
-    this.#hasPassedOn = true
-    if (this.#passage.passesAll) this.#isInBatch = false
-    if (block !== undefined) await this.#ask(block)
-    if (sets.length > 0) await this.#beginBatch(sets)
-    this.#isPassing = true
-    this.#passage.leave()
-    return true
+    return await this.#againIfLost(async () => {
+      if (!(await this.#call(() => this.#passage.connect()))) return false
+      this.#hasPassedOn = true
+      if (this.#passage.passesAll) this.#isInBatch = false
+      if (block !== undefined) await this.#ask(block)
+      if (sets.length > 0) await this.#beginBatch(sets)
+      this.#isPassing = true
+      this.#passage.leave()
+      return true
+    })
+  }
+
+  /** Nothing of the client's has been sent yet, so the next primary will do, unless the session had state on the last. */
+  async #againIfLost(setUp: () => Promise<boolean>): Promise<boolean> {
+    for (let tries = 1; ; tries++) {
+      try {
+        return await setUp()
+      } catch (error) {
+        if (error !== this.#loss || this.#isForGood || tries === SETUPS_MAX) throw error
+      }
+    }
   }
 
   /** The block that was begun here goes on there, or has failed. */
   async #moveBlock(isBare: boolean): Promise<void> {
     try {
       // Where no primary takes its settings, it keeps its savepoints here.
-      if (!isBare) await this.#call(() => this.#passage.connect())
+      if (!isBare) await this.#againIfLost(() => this.#call(() => this.#passage.connect()))
       if (!(await this.#begin(this.#passage.giveUpBlock(isBare)))) throw sqlError('57P03', 'no primary answers')
     } catch (error) {
       this.#passage.failBlock()
@@ -629,7 +646,8 @@ export class Relay {
     this.#line = this.#trunk = undefined
     this.#parts = []
     this.#partsBytes = 0
-    this.#quiet?.reject(sqlError('57P03', 'the other node has closed the connection'))
+    this.#loss = sqlError('57P03', 'the other node has closed the connection')
+    this.#quiet?.reject(this.#loss)
     this.#quiet = undefined
     this.#stopWaiting?.()
     if (this.#isPassing && this.#passage.isOfPrimary) this.#failQueries()
