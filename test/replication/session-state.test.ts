@@ -201,6 +201,11 @@ test.each(
       'fetch c',
     ]),
     ['select draws()', 'select last_value from s', "select setval('s', 5)", 'select last_value from pg_sequences'],
+    ['begin read only', 'analyze t', 'commit'],
+    ...['set transaction read write', 'set transaction_read_only = off'].flatMap((set) => [
+      ['begin read only', set, 'delete from t where false', 'commit'],
+      ['begin read only', 'savepoint a', set, 'commit'],
+    ]),
     ['select draws()', 'begin read only', 'select lastval()', 'commit', 'discard sequences', 'select lastval()'],
   ].map((script) => [script]),
 )('%j', async (script) => {
@@ -239,6 +244,7 @@ test(
 test.each([
   [[...STAYS, LOCKS[0]!], '25006'],
   [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
+  [['begin read only', 'table t', 'set transaction read write'], '0A000'],
   [['select hides()'], '25006'],
   [['begin read only', 'set local a.b = 1', 'lock t in access share mode', 'select node()'], '[[true]]'],
   [['begin isolation level serializable read only', 'select node()'], '[[false]]'],

@@ -118,6 +118,8 @@ export class Passage {
     if (this.isOfPrimary)
       return !transaction.inBlock && reach.isQuery && this.#readsFrom === 'replica' && tempNamespace === 0
     if (!this.passesWrites || this.#keepsHere(reach, isForGood)) return false
+    // It is too late after a query, and the primary would not know of that one.
+    if (reach.allowsWrites === true && transaction.inBlock && transaction.txn?.hasBegun === true) return false
     // Only the primary knows which writers a serializable reader must not come between.
     if (transaction.inBlock)
       return (reach.movesBlock || transaction.isolation === 'serializable') && canMove(this.#host)

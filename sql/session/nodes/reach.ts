@@ -12,6 +12,8 @@ export interface Reach {
   readonly isForPrimary: boolean
   /** It needs the primary even in a READ ONLY block, where nothing can write. */
   readonly movesBlock: boolean
+  /** SET TRANSACTION READ WRITE */
+  readonly allowsWrites?: boolean
   readonly readsSequence: boolean
   /** The session is another one afterwards. */
   readonly leavesState: boolean
@@ -110,6 +112,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
   return {
     isForPrimary,
     movesBlock,
+    allowsWrites: nodes.some(allowsWrites),
     readsSequence,
     leavesState,
     sets,
@@ -125,6 +128,22 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
 const setsTransaction = (node: Node): boolean =>
   'VariableSetStmt' in node &&
   /^transaction(?:_isolation|_read_only|_deferrable)?$/i.test(node.VariableSetStmt.name ?? '')
+
+/** SET TRANSACTION READ WRITE, in either spelling. */
+function allowsWrites(node: Node): boolean {
+  if (!('VariableSetStmt' in node)) return false
+  const { name = '', args = [] } = node.VariableSetStmt
+  if (name.toLowerCase() === 'transaction_read_only') return isOff(args[0])
+  return (
+    name === 'TRANSACTION' &&
+    args.some((arg) => 'DefElem' in arg && arg.DefElem.defname === 'transaction_read_only' && isOff(arg.DefElem.arg))
+  )
+}
+
+const isOff = (node: Node | undefined): boolean =>
+  node !== undefined &&
+  'A_Const' in node &&
+  /^(?:of|[fn0])/i.test(node.A_Const.sval?.sval ?? String(node.A_Const.ival?.ival ?? 0))
 
 function namedBy(node: Node): Pick<Reach, 'cursor' | 'prepared'> {
   if ('FetchStmt' in node) return { cursor: node.FetchStmt.portalname }
@@ -326,6 +345,7 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
     found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
   if ('NotifyStmt' in node || ('LockStmt' in node && node.LockStmt.mode !== ACCESS_SHARE)) found.movesBlock = true
+  if ('VacuumStmt' in node || allowsWrites(node)) found.isForPrimary = found.movesBlock = true
   if ('DoStmt' in node && holdsShared((node.DoStmt.args ?? []).map(textOf), catalog)) found.movesBlock = true
   search(body, catalog, found)
   if ('TransactionStmt' in node) {
