@@ -60,6 +60,7 @@ async function play(server: TestServer, script: readonly string[], mode?: string
   return lines
 }
 
+const NAMED = " select count(*) > 0 from pg_stat_activity where application_name = 'shop'"
 const TRIES = ' select pg_try_advisory_xact_lock(1)'
 const WRITES = ' do $$begin lock t in row exclusive mode nowait; end$$'
 const SHOWS =
@@ -201,6 +202,8 @@ test.each(
       'fetch c',
     ]),
     ['select draws()', 'select last_value from s', "select setval('s', 5)", 'select last_value from pg_sequences'],
+    ['begin', 'set application_name = shop', NAMED, 'commit', NAMED],
+    ['delete from t where false', 'set application_name = shop', NAMED, 'delete from t where false', NAMED],
     ['begin read only', 'analyze t', 'commit'],
     ...['set transaction read write', 'set transaction_read_only = off'].flatMap((set) => [
       ['begin read only', set, 'delete from t where false', 'commit'],

@@ -49,11 +49,12 @@ function waitOf(backend: Backend): readonly [string, string] | undefined {
 }
 
 const COLUMNS = 30
+const APPLICATION = 3
 const STATE = 4
 const QUERY = 5
 const STATE_CHANGE = 11
-/** State, query, wait, the times of the transaction and the query, and the transaction's id. */
-const OF_STATEMENT: ReadonlySet<number> = new Set([STATE, QUERY, 6, 7, 8, 9, STATE_CHANGE, 15])
+/** The application's name, state, query, wait, the times of the transaction and the query, and the transaction's id. */
+const OF_STATEMENT: ReadonlySet<number> = new Set([APPLICATION, STATE, QUERY, 6, 7, 8, 9, STATE_CHANGE, 15])
 const SSL = 18
 const SERIAL = 23
 /** Its address and port, and what its TLS is like. */
