@@ -450,9 +450,18 @@ export class Router implements RangeLog {
   async #untilItAnswers(id: RangeId): Promise<void> {
     const { ranges } = this.#absences
     await this.#absences.until(() => (ranges.has(id) ? id : undefined), this.#waitMs)
-    await Promise.resolve(this.#services.get(id)?.log.readBarrier()).catch((error: unknown) => {
-      throw notCommitted(error)
+    // A range is listed as away only once a commit has missed it, and a barrier gives up sooner than an election ends.
+    let isLate = false
+    const cancel = this.#options.clock.after(this.#waitMs, () => {
+      isLate = true
     })
+    const ask = (): Promise<void> =>
+      Promise.resolve(this.#services.get(id)?.log.readBarrier()).catch(async (error: unknown) => {
+        if (!isAway(error) || isLate || this.#isClosing) throw notCommitted(error)
+        await new Promise<void>((resolve) => this.#options.clock.after(SETTLE_MS, resolve))
+        await ask()
+      })
+    await ask().finally(cancel)
   }
 
   /** After all commits that came before, and before those that come later. */
