@@ -10,7 +10,7 @@ import { splitTable } from './ranges.ts'
 /** A smaller table is not worth several Raft groups. */
 export const LARGE_ROWS = 1000
 
-const TABLES = `select format('%I.%I', nspname, relname) as name, array(
+const TABLES = `select c.oid, format('%I.%I', nspname, relname) as name, array(
     select attname::text from pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
      where indrelid = c.oid and indisprimary and indimmediate and attrelid = c.oid and attnum = indkey[place] order by place) as key
   from pg_class c join pg_namespace n on n.oid = relnamespace
@@ -35,11 +35,20 @@ export async function distribute(at: pg.ClientConfig, shards: number, say: (line
     await connected({ ...at, database }, async (client) => {
       // A user's function in public could be taken for a built-in one, and run as the superuser.
       await client.query("set statement_timeout = 0; set search_path = ''")
-      for (const { name, key } of (await client.query<{ name: string; key: string[] }>(TABLES)).rows) {
-        const done = await cut(client, name, key, shards)
+      for (const { oid, name, key } of (await client.query<{ oid: number; name: string; key: string[] }>(TABLES))
+        .rows) {
+        const done = await cut(client, name, key, shards).catch(async (error: unknown) => {
+          if (!(await isGone(client, oid, name).catch(() => false))) throw error
+          return 'was dropped or renamed meanwhile'
+        })
         if (done !== undefined) say(`${database}: ${name} ${done}`)
       }
     })
+}
+
+async function isGone(client: pg.Client, oid: number, name: string): Promise<boolean> {
+  const { rowCount } = await client.query('select where pg_catalog.to_regclass($1)::oid = $2', [name, oid])
+  return rowCount === 0
 }
 
 /** Says what came of it; undefined: the table is small. */

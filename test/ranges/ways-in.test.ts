@@ -88,6 +88,17 @@ test('a primary and its replicas become a distributed cluster under their sessio
   await untilAnswer(first, 'select alopex_is_distributed(), sum(n)::int from large', [[true, 0]])
 })
 
+test('a table that is dropped meanwhile is passed over', { timeout: LIMIT_MS }, async () => {
+  const alone = await nodeStarter()('alone')
+  await ask(alone, TABLES)
+  const dropper = await connect(alone)
+  await dropper.query('begin; lock large')
+  const distributed = distribute(alone)
+  await untilAnswer(alone, 'select count(*)::int from pg_locks where not granted', [[1]])
+  await dropper.query('drop table large; commit')
+  expect(await distributed).toMatchObject({ code: 0, out: expect.stringContaining('public.large was dropped') })
+})
+
 test('a server on its own does too, and a node joins by its cluster port', { timeout: LIMIT_MS }, async () => {
   const alone = await nodeStarter()('alone')
   await ask(alone, TABLES)
