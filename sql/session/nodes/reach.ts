@@ -4,7 +4,7 @@
  */
 import type { A_Expr, FuncCall, Node, TypeName } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Catalog } from '../../catalog/catalog.ts'
+import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
 import { callsIn, codeOf, FIRST_USER_OID, SHARED_FUNCTIONS, SHARED_STATEMENTS, wordsIn } from './code.ts'
 import { hidesWrite } from './hidden-writes.ts'
 
@@ -301,7 +301,9 @@ function relationsOf(catalog: Catalog): Relations {
     const writing = viewsCalling(catalog, mayWrite)
     const shared = writing.size === 0 ? writing : viewsCalling(catalog, isShared)
     const own = ownViews(catalog)
-    const sequences = new Set([...catalog.relations()].filter(({ kind }) => kind === 'S').map(({ name }) => name))
+    const sequences = new Set(
+      [...catalog.ownAll('relation')].filter(({ kind }) => kind === 'S').map(({ name }) => name),
+    )
     knownRelations.set(catalog, (known = { version: catalog.version, writing, shared, own, sequences }))
   }
   return known
@@ -321,20 +323,43 @@ function viewsCalling(catalog: Catalog, isSuch: typeof mayWrite, relations?: Reg
       const row = catalog.relation(relation)
       answers.set(relation, false) // views can be made to refer to each other
       const isNamed = relations?.test(row?.name ?? '') === true
-      answers.set(relation, isNamed || (row?.kind === 'v' && holdsWrite(row.view)))
+      answers.set(relation, isNamed || (row?.kind === 'v' && holdsWrite(partsOf(row))))
     }
     return answers.get(relation) === true
   }
-  const holdsWrite = (value: unknown): boolean => {
-    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return false
-    const part = value as { kind?: string; function?: Oid; oid?: Oid; rowLocks?: readonly unknown[] }
-    if (part.kind === 'call' && isSuch(catalog.function(part.function!)?.name ?? '', catalog)) return true
-    if (part.kind === 'table' && isForPrimary(part.oid!)) return true
-    return (part.rowLocks?.length ?? 0) > 0 || Object.values(value).some(holdsWrite)
-  }
+  const holdsWrite = ({ functions, tables, locksRows }: ViewParts): boolean =>
+    locksRows ||
+    [...functions].some((fn) => isSuch(catalog.function(fn)?.name ?? '', catalog)) ||
+    [...tables].some(isForPrimary)
   const names = new Set<string>()
-  for (const { oid, name } of catalog.relations()) if (oid >= FIRST_USER_OID && isForPrimary(oid)) names.add(name)
+  for (const { oid, name, kind } of catalog.ownAll('relation'))
+    if (oid >= FIRST_USER_OID && (kind === 'v' ? isForPrimary(oid) : relations?.test(name))) names.add(name)
   return names
+}
+
+interface ViewParts {
+  readonly functions: Set<Oid>
+  readonly tables: Set<Oid>
+  locksRows: boolean
+}
+/** All views are looked at after each change of the catalog, but their trees only once. */
+const viewParts = new WeakMap<RelationRow, ViewParts>()
+
+function partsOf(view: RelationRow): ViewParts {
+  const known = viewParts.get(view)
+  if (known !== undefined) return known
+  const parts: ViewParts = { functions: new Set(), tables: new Set(), locksRows: false }
+  const visit = (value: unknown): void => {
+    if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return
+    const part = value as { kind?: string; function?: Oid; oid?: Oid; rowLocks?: readonly unknown[] }
+    if (part.kind === 'call') parts.functions.add(part.function!)
+    if (part.kind === 'table') parts.tables.add(part.oid!)
+    parts.locksRows ||= (part.rowLocks?.length ?? 0) > 0
+    Object.values(value).forEach(visit)
+  }
+  visit(view.view)
+  viewParts.set(view, parts)
+  return parts
 }
 
 function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
