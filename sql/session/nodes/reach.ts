@@ -2,11 +2,9 @@
  * How far a statement reaches, told before it is bound: by its text, the functions that it calls and the views that it reads. Names
  * count in whatever schema they stand, since a needless way to the primary costs only time.
  */
-import type { A_Expr, FuncCall, Node, TypeName } from '@pgsql/types'
+import type { FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
-import { callsIn, codeOf, FIRST_USER_OID, SHARED_FUNCTIONS, SHARED_STATEMENTS, wordsIn } from './code.ts'
-import { hidesWrite } from './hidden-writes.ts'
 
 export interface Reach {
   readonly isForPrimary: boolean
@@ -64,11 +62,17 @@ const WRITES: ReadonlySet<string> = new Set([
 const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
 const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
 
+/** PostgreSQL's own functions that count for all nodes. */
+const SHARED_FUNCTIONS =
+  /^(?:nextval|setval|currval|lastval|pg_notify|txid_(?:current|current_snapshot|status)|pg_(?:current_xact_id|current_snapshot|xact_status)|pg_(?:try_)?advisory_\w+)$/
 /** Others that a replica may refuse. */
 const PRIMARY_FUNCTIONS =
   /^(?:txid_current_if_assigned|lo_\w+|alopex_enable|alopex_split|alopex_merge|alopex_move|alopex_(?:un)?drain|alopex_switchover|alopex_node_remove|alopex_txn_outcome)$/
-/** Their first argument is a query, or names a relation. */
-const RUN_TEXT = /^(?:(?:query|table)_to_xml\w*|ts_stat)$/
+/** In a function's body, whatever its language. */
+const CALLS = /\b(\w+)"?\s*\(/g
+const SHARED_STATEMENTS = /(?:^|;|\b(?:begin|then|else|loop))\s*(?:lock|notify|listen)\s+[\w"]/i
+const STRINGS_AND_COMMENTS = /('[^']*')|--.*|\/\*[\s\S]*?(?:\*\/|$)/g
+const WORDS = /\w+/g
 const SETTERS = /^(?:set_config|set_limit)$/
 const SESSION_LOCKS = /^pg_(?:try_)?advisory_(?:lock|unlock)/
 /** They tell of this server or session, or change it: another node's would be the wrong ones. */
@@ -76,6 +80,7 @@ const OWN_FUNCTIONS =
   /^(?:alopex_\w+|random|set_config|set_limit|setseed|current_query|query_to_xml\w*|ts_stat|pg_(?:listening_channels|notification_queue_usage|cursor|prepared_\w+|lock_status|safe_snapshot_blocking_pids|backend_pid|cancel_backend|terminate_backend|blocking_pids|reload_conf|rotate_logfile|export_snapshot|log_\w+|stat_\w+|read_\w*file|ls_\w+|promote|current_wal_lsn))$/
 const OWN_RELATIONS =
   /^(?:alopex_\w+|pg_(?:stat\w*_\w+|locks|cursors|prepared_\w+|settings|file_settings|hba_file_rules))$/
+const FIRST_USER_OID = 16_384
 const WITH_HOLD = 0x20
 const ACCESS_SHARE = 1
 
@@ -187,16 +192,8 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
     if (key === 'FuncCall' || key === 'funccall') called(inner as FuncCall, catalog, found)
     if (key === 'fields') selected((inner as Node[]).slice(1), catalog, found)
     if (key === 'indirection') selected(inner as Node[], catalog, found)
-    if (catalog !== undefined) found.isForPrimary ||= leadsToWrite(key, inner, catalog)
     search(inner, catalog, found)
   }
-}
-
-function leadsToWrite(key: string, inner: unknown, catalog: Catalog): boolean {
-  if (key === 'relname') return hidesWrite('relation', String(inner), catalog)
-  if (key === 'typeName') return hidesWrite('type', textOf((inner as TypeName).names?.at(-1)), catalog)
-  if (key === 'A_Expr') return hidesWrite('operator', textOf((inner as A_Expr).name?.at(-1)), catalog)
-  return key === 'operName' && hidesWrite('operator', textOf((inner as Node[]).at(-1)), catalog)
 }
 
 /** `t.f` may stand for `f(t)`. */
@@ -233,11 +230,6 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undef
   if (name === 'pg_sequence_last_value') found.readsSequence = true
   if (mayWrite(name, catalog)) found.isForPrimary = true
   if (isShared(name, catalog)) found.movesBlock = true
-  if (catalog === undefined) return
-  found.isForPrimary ||= hidesWrite('function', name, catalog)
-  const [first] = args
-  if (RUN_TEXT.test(name) && first !== undefined && 'A_Const' in first)
-    found.isForPrimary ||= hidesWrite('code', first.A_Const.sval?.sval ?? '', catalog)
 }
 
 const isFalse = (node: Node | undefined): boolean =>
@@ -267,11 +259,16 @@ const isOwn = (name: string, catalog: Catalog | undefined, views?: ReadonlySet<s
     )
   })
 
+const wordsIn = (code: string): string[] => (code.match(WORDS) ?? []).flatMap((word) => [word, word.toLowerCase()])
+
+const callsIn = (code: string): string[] =>
+  [...code.matchAll(CALLS)].flatMap(([, name]) => [name!, name!.toLowerCase()])
+
 /** Also of the functions that they call, however those are declared. */
 function someCode(first: readonly string[], catalog: Catalog | undefined, isSuch: (code: string) => boolean): boolean {
   const bodies = new Set(first)
   for (const body of bodies) {
-    const code = codeOf(body)
+    const code = body.replace(STRINGS_AND_COMMENTS, ' $1')
     if (isSuch(code)) return true
     for (const name of callsIn(code)) for (const inner of bodiesOf(name, catalog)) bodies.add(inner)
   }
