@@ -5,6 +5,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindProcedureCall } from '../binder/binder.ts'
+import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
@@ -77,7 +78,7 @@ export class ExtendedQuery implements NamedQueries {
         let fields: readonly Field[] | undefined
         if (statement.isQuery) {
           this.#session.ensureTransaction()
-          fields = prepareQuery(this.#session, statement, true).fields
+          fields = this.#prepareSettled(statement).fields
         }
         store(statement.isQuery ? statement : this.#withInnerTypes(statement), fields)
       }
@@ -104,6 +105,35 @@ export class ExtendedQuery implements NamedQueries {
     })
   }
 
+  /**
+   * Parse fixes the columns and the parameters' types, so it waits for whoever is altering a relation that the statement uses, and then
+   * begins again. Where nobody is, locks are left to Execute.
+   */
+  #prepareSettled(statement: Statement): PreparedQuery {
+    const { kv, pid, transaction } = this.#session
+    const prepared = prepareQuery(this.#session, statement, true)
+    if (kv.lockedObjects === 0) return prepared
+    const { locks } = prepared.planned
+    if (!locks.some(({ target }) => kv.excludesReader(target, pid))) return prepared
+    // Partitions may still be pruned by the parameters.
+    const named = new Set(Array.from(prepared.relationsUsed, (oid) => `relation ${oid}`))
+    const needed = locks.filter(({ target }) => named.has(target))
+    if (!needed.some(({ target }) => kv.excludesReader(target, pid))) return prepared
+    const txn = transaction.ensure()
+    // A snapshot that will be kept is older than what is waited for.
+    if (transaction.isolation !== 'read-committed' && !transaction.deferrable && !txn.hasBegun) txn.beginStatement()
+    // All of them, and in Execute's order: another would invite deadlocks.
+    for (const { target, mode } of needed) {
+      const granted = txn.lockTarget(target, mode, 'wait')
+      if (granted instanceof Promise)
+        throw new Suspend(
+          granted.then(() => {}),
+          'Lock',
+        )
+    }
+    return prepared
+  }
+
   /** CALL, and EXPLAIN, DECLARE and CREATE TABLE AS by their query, find their parameters' types as a query does, and fail where it does. */
   #withInnerTypes(statement: Statement): Statement {
     const { text, source, givenTypes } = statement
@@ -113,7 +143,7 @@ export class ExtendedQuery implements NamedQueries {
     this.#session.ensureTransaction()
     if (!('CallStmt' in inner)) {
       const query = makeStatement(inner, text, source, givenTypes)
-      return { ...statement, givenTypes: prepareQuery(this.#session, query, true).parameterTypes }
+      return { ...statement, givenTypes: this.#prepareSettled(query).parameterTypes }
     }
     const b = bindContext(this.#session, source, givenTypes, false)
     bindProcedureCall(b, inner.CallStmt.funccall!)

@@ -157,6 +157,8 @@ export interface Kv {
   cancelWaits(pid: number): void
   /** How many tables and other objects are locked by anyone. */
   readonly lockedObjects: number
+  /** Whether another process than `pid` holds the target in ACCESS EXCLUSIVE mode, or waits to. */
+  excludesReader(target: LockTarget, pid: number): boolean
   /** The processes that have locked the table or other object, in whatever mode. */
   holdersOf(target: LockTarget): readonly number[]
   /** Whether anyone waits for a lock of the table or other object. */

@@ -101,6 +101,10 @@ export class Locks {
     return [...pids]
   }
 
+  excludesReader(target: string, pid: number): boolean {
+    return this.objects.isWantedByOther(target, EXCLUDING, pid)
+  }
+
   awaitedObject(pid: number): string | undefined {
     return [...this.#waits].find(({ owner, table }) => owner.pid === pid && table === this.objects)?.queue.target
   }

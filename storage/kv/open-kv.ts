@@ -352,6 +352,10 @@ export class LocalKv implements Kv {
     return this.lockTables.objects.size
   }
 
+  excludesReader(target: string, pid: number): boolean {
+    return this.lockTables.excludesReader(target, pid)
+  }
+
   excludesReaders(): boolean {
     for (const { mode } of this.lockTables.objects.rows()) if (mode === 'access-exclusive') return true
     return this.isLosingRows

@@ -409,6 +409,17 @@ export class LockTable {
     return entry instanceof Holding ? [entry.owner.pid] : Array.from(entry.holders.keys(), ({ pid }) => pid)
   }
 
+  /** Whether another process than `pid` holds it in this very mode, or waits to. */
+  isWantedByOther(target: string, mode: number, pid: number): boolean {
+    const entry = this.#entries.get(target)
+    if (entry === undefined) return false
+    const bit = 1 << mode
+    if (entry instanceof Holding) return (entry.mask & bit) !== 0 && entry.owner.pid !== pid
+    if ((entry.modesHeld & bit) !== 0)
+      for (const [owner, mask] of entry.holders) if ((mask & bit) !== 0 && owner.pid !== pid) return true
+    return entry.waits.some((wait) => wait.mode === mode && wait.owner.pid !== pid)
+  }
+
   /** Conflicting holders. */
   holdersBefore(wait: Wait): LockOwner[] {
     const conflicts = this.modes.conflicts[wait.mode]!
