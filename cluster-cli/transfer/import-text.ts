@@ -29,7 +29,7 @@ export async function importText(path: string, where: Where, options: TextOption
     ...(options.separator !== undefined && { separator: options.separator === 'tab' ? '\t' : options.separator }),
     ...(options.decimal !== undefined && { decimal: options.decimal === 'point' ? '.' : ',' }),
     ...(options.dates !== undefined && { days: options.dates }),
-    ...(!options.header && { hasHeader: false }),
+    ...(options.header !== undefined && { hasHeader: options.header }),
   })
   process.stderr.write(`${describe(understood)}\n`)
   if (options.yes !== true && isTerminal()) {

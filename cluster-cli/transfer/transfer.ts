@@ -16,7 +16,7 @@ export interface TextOptions {
   readonly separator?: string
   readonly decimal?: 'point' | 'comma'
   readonly dates?: 'dmy' | 'mdy'
-  readonly header: boolean
+  readonly header?: boolean
   readonly yes?: true
 }
 interface Importing extends Server, TextOptions {
@@ -81,6 +81,7 @@ export function addTransfer(
     .option('--separator <character>', 'between its cells; tab for a tab')
     .addOption(new Option('--decimal <mark>', 'in its numbers').choices(['point', 'comma']))
     .addOption(new Option('--dates <order>', 'what comes first in 01/02/2026').choices(['dmy', 'mdy']))
+    .option('--header', 'its first full row is a header, even with numbers or repeated names')
     .option('--no-header', 'its first row is no header')
     .option('-y, --yes', 'load without asking')
     .addOption(

@@ -252,3 +252,16 @@ test.each<[string, Told, string[]]>([
 ])('without a header, rows with empty cells are rows: %j', async (text, told, rows) => {
   expect((await load(text, told)).rows).toEqual(rows)
 })
+
+test('stray quotes neither vanish nor swallow rows', async () => {
+  expect((await load('id\tt\n1\t"Weird Al" Live\n')).rows).toEqual(['(1,"""Weird Al"" Live")'])
+  for (const text of ['id\tt\n1\t"open\n2\tplain\n3\t12" single\n', 'id,t\n1,"open\n2,y\n3,"z"\n4,w\n'])
+    await expect(load(text)).rejects.toThrow('line 2: a quote is opened, and closed in the middle')
+})
+
+test('a header may have years, and the names of system columns', async () => {
+  expect((await load('land,2022\nChad,1\n', { hasHeader: true })).types).toBe('land text, 2022 integer')
+  expect((await load('xmin,ymin\n1,2\n')).types).toBe('xmin_2 integer, ymin integer')
+  for (const name of ['xmin_2', '"XMin"'])
+    expect((await load('xmin,ymin\n1,2\n', {}, `CREATE TABLE people (ymin int, ${name} int)`)).rows).toEqual(['(2,1)'])
+})

@@ -6,6 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import pg from 'pg'
+import { SYSTEM_COLUMNS } from '../../../sql/catalog/builtin/system-columns.ts'
 import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted, tableCalled } from '../formats.ts'
@@ -132,6 +133,10 @@ async function* rowsOf(
   const isTableRow = fenceFilter(firstLine, width)
   for await (const piece of pieces())
     for (const record of reader.push(piece)) {
+      if (record.hasStrayQuote === true)
+        throw new ConfigError(
+          `line ${record.line}: a quote is opened, and closed in the middle of a cell on a later line. If it is part of the text, double it ("") and put the cell in quotes`,
+        )
       if (record.line === header?.line) continue
       if (isBlank(record) && !isMeant(record)) {
         // An empty line can only be a row of a single column.
@@ -166,9 +171,9 @@ function fenceFilter(firstLine: number, width: number): (record: TextRecord) => 
   }
 }
 
-/** As SQL likes them: small letters, no blanks; each once. */
+/** As SQL likes them: small letters, no blanks; each once, and none a system column's. */
 function columnNames({ header, width }: Layout): string[] {
-  const taken = new Set<string>()
+  const taken = new Set<string>(SYSTEM_COLUMNS.map(({ name }) => name))
   return Array.from({ length: width }, (_, i) => {
     const text = header?.fields[i]?.trim() ?? ''
     const name = sqlName(text) || `column_${i + 1}`
@@ -178,6 +183,11 @@ function columnNames({ header, width }: Layout): string[] {
     return free
   })
 }
+/** A table's own `"XMin"` or `xmin_` takes a file's `xmin`. */
+const namedLikeSystemColumn = (present: readonly TargetColumn[], field: string): TargetColumn | undefined =>
+  SYSTEM_COLUMNS.some(({ name }) => name === sqlName(field))
+    ? present.find(({ name }) => sqlName(name) === sqlName(field))
+    : undefined
 export const sqlName = (text: string): string =>
   text
     .toLowerCase()
@@ -245,7 +255,7 @@ export async function loadText(
     const found =
       present.find((each) => each.name === layout.header?.fields[i]) ??
       present.find((each) => sqlName(each.name) === column.name) ??
-      (layout.header === undefined ? present[i] : undefined)
+      (layout.header === undefined ? present[i] : namedLikeSystemColumn(present, layout.header.fields[i] ?? ''))
     if (found === undefined)
       throw new ConfigError(
         `table ${name} has no column ${column.name}; it has ${present.map((each) => each.name).join(', ')}`,

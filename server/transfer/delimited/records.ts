@@ -11,6 +11,8 @@ export interface TextRecord {
   readonly inQuotes: readonly number[]
   /** Where it begins, from 1. */
   readonly line: number
+  /** A quote was closed in the middle of a cell on a later line: the lines in between may be rows. */
+  readonly hasStrayQuote?: boolean
 }
 
 export class RecordReader {
@@ -29,8 +31,8 @@ export class RecordReader {
     while (at < all.length) {
       const end = this.#endOf(all, at, text === undefined)
       if (end === undefined) break
-      const { fields, inQuotes, next, lines } = end
-      yield { fields, inQuotes, line: this.#line }
+      const { fields, inQuotes, hasStrayQuote = false, next, lines } = end
+      yield { fields, inQuotes, hasStrayQuote, line: this.#line }
       this.#line += lines
       at = next
     }
@@ -45,9 +47,11 @@ export class RecordReader {
     const fields: string[] = []
     const inQuotes: number[] = []
     let lines = 1
+    let hasStrayQuote = false
     let at = from
     for (;;) {
       let field = all.startsWith(' "', at) ? ' ' : ''
+      const cell = at
       const start = at + field.length
       if (all[start] === '"') {
         const quoted = this.#quoted(all, start, isLast)
@@ -59,18 +63,21 @@ export class RecordReader {
       }
       const plain = at
       while (at < all.length && all[at] !== this.#separator && all[at] !== '\n' && all[at] !== '\r') at++
-      if (all[plain - 2] === '\\' && plain > start && all.slice(plain, at).trim() !== '')
+      // As in `"Weird Al" Live`: quotes that do not enclose the cell belong to its text.
+      const goesOn = plain > start && all.slice(plain, at).trim() !== ''
+      if (goesOn && all[plain - 2] === '\\')
         throw new ConfigError(
           `line ${this.#line}: a quote is written as \\" there; CSV doubles it (""). COPY reads such a file with ESCAPE '\\'`,
         )
       // A line feed may still come after a return.
       if (!isLast && (at >= all.length || (all[at] === '\r' && at + 1 >= all.length))) return undefined
-      fields.push(field + all.slice(plain, at))
+      hasStrayQuote ||= goesOn && /[\r\n]/.test(field)
+      fields.push(goesOn ? all.slice(cell, at) : field + all.slice(plain, at))
       if (all[at] === this.#separator) {
         at++
         continue
       }
-      return { fields, inQuotes, next: at + (all.startsWith('\r\n', at) ? 2 : 1), lines }
+      return { fields, inQuotes, hasStrayQuote, next: at + (all.startsWith('\r\n', at) ? 2 : 1), lines }
     }
   }
 
