@@ -218,6 +218,14 @@ async function keepFamilies(database: Database, chosen: readonly Table[]): Promi
   )
   const kept = new Set(chosen.map(({ oid }) => oid))
   for (const oid of kept) for (const { child, parent } of links) if (parent === oid) kept.add(child)
+  // They would go with their tables anyway, and until then keep a partition from being detached.
+  const foreignKeys = await database.query<{ text: string }>(
+    `select format('alter table %s drop constraint %I', conrelid::regclass, conname) as text
+     from pg_constraint join pg_class c on c.oid = confrelid
+     where contype = 'f' and conparentid = 0 and relkind = 'p' and confrelid <> all ($1::oid[])`,
+    [[...kept]],
+  )
+  for (const { text } of foreignKeys) await database.execute(text)
   for (const { child, parent, cut } of links) if (kept.has(child) && !kept.has(parent)) await database.execute(cut)
   return kept
 }

@@ -188,3 +188,16 @@ test('sync, an extension, an unfinished index and a locked role are in the way o
   expect((await reader.query("select count(*), to_regclass('u') from t")).rows).toEqual([['2', null]])
   await reader.close()
 })
+
+test('a partition is chosen alone though foreign keys refer to its rows', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const data = join(folder, 'data')
+  const db = await Database.open(data)
+  await db.execute(`create table orders (id int primary key, follows int references orders) partition by list (id);
+    create table chosen partition of orders for values in (1); create table rest partition of orders default;
+    create table items (id int references orders); insert into orders values (1, null), (2, 1); insert into items values (1)`)
+  await db.close()
+  const written = await writeSnapshot(data, join(folder, 'snapshot'), { database: 'alopex', tables: ['chosen'] })
+  expect(written).toMatchObject({ tables: 1 })
+}, 60_000)
