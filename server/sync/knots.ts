@@ -4,9 +4,10 @@
  *
  *     unchecked: take all out ─▶ checked: delete those that go ─▶ unchecked: put the others in ─▶ checked: put each in again
  *
- * Rows that fail are left out, and the rest is tried again.
+ * Rows that fail are left out with those that wait for them, and the rest is tried again.
  */
 import type { Values } from '../../replication/sync/values.ts'
+import type { Waiters } from './chains.ts'
 import type { Step } from './ledger.ts'
 import { SyncError } from './result.ts'
 import type { SyncedRow } from './row.ts'
@@ -15,7 +16,7 @@ import type { SyncedRow } from './row.ts'
 const KNOTTED = ['23505', '23503', '23P01']
 
 /** Of rows that could not be applied one by one. */
-export async function untie(step: Step, rows: readonly SyncedRow[]): Promise<void> {
+export async function untie(step: Step, rows: readonly SyncedRow[], waiters: Waiters): Promise<void> {
   let knot = rows.filter((row) => KNOTTED.includes(row.problem?.code ?? '') && keepsReferenced(row))
   while (knot.length > 1) {
     const failed = new Set<SyncedRow>()
@@ -24,6 +25,7 @@ export async function untie(step: Step, rows: readonly SyncedRow[]): Promise<voi
       for (const row of knot) row.applied(stored.get(row))
       return
     }
+    for (const row of failed) for (const waiter of waiters.get(row) ?? []) failed.add(waiter)
     knot = failed.size === 0 ? [] : knot.filter((row) => !failed.has(row))
   }
 }

@@ -5,6 +5,7 @@
 import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
 import { Entries, idOf, type RowName } from './books.ts'
+import { inOrder, waitersAmong } from './chains.ts'
 import { untie } from './knots.ts'
 import { hasSchema, type Ledger, type Step } from './ledger.ts'
 import { SyncError } from './result.ts'
@@ -189,7 +190,7 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
       stuck.push(...(await ledger.stepWithRows((step) => retry(step, some, false))))
     }
     if (stuck.length === left.length) return left.length
-    // A chain of rows that refer to each other comes apart in one of the two directions.
+    // A chain that chains.ts does not see may come apart in one of the two directions.
     left = stuck.reverse()
   }
   return 0
@@ -197,6 +198,25 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
 
 /** Gives those that are still not applied. */
 async function retry(step: Step, names: readonly RowName[], isCounted: boolean): Promise<RowName[]> {
+  const stuck = await tryEach(step, names, isCounted)
+  const rows = [...stuck.keys()]
+  const waiters = await waitersAmong(step, rows)
+  if (stuck.size < 2 || stuck.size < names.length) {
+    const hopeless = new Set<SyncedRow>()
+    for (const row of inOrder(waiters)) {
+      if (!hopeless.has(row) && (await tryEach(step, [stuck.get(row)!], false)).size === 0) stuck.delete(row)
+      else for (const waiter of waiters.get(row) ?? []) hopeless.add(waiter)
+    }
+    return [...stuck.values()]
+  }
+  // Nothing was written since they were loaded.
+  const problems = rows.map(({ problem }) => problem)
+  await untie(step, rows, waiters)
+  for (const [i, row] of rows.entries()) if (row.problem !== problems[i]) await row.save()
+  return rows.filter(({ problem }) => problem !== undefined).map((row) => stuck.get(row)!)
+}
+
+async function tryEach(step: Step, names: readonly RowName[], isCounted: boolean): Promise<Map<SyncedRow, RowName>> {
   const stuck = new Map<SyncedRow, RowName>()
   for (const name of names) {
     const row = await SyncedRow.load(step, name)
@@ -210,11 +230,5 @@ async function retry(step: Step, names: readonly RowName[], isCounted: boolean):
     }
     if (row.problem !== undefined && joined !== true) stuck.set(row, name)
   }
-  if (stuck.size < 2 || stuck.size < names.length) return [...stuck.values()]
-  // Nothing was written since they were loaded.
-  const rows = [...stuck.keys()]
-  const problems = rows.map(({ problem }) => problem)
-  await untie(step, rows)
-  for (const [i, row] of rows.entries()) if (row.problem !== problems[i]) await row.save()
-  return rows.filter(({ problem }) => problem !== undefined).map((row) => stuck.get(row)!)
+  return stuck
 }

@@ -431,3 +431,20 @@ test.each(['CASCADE', 'SET NULL'])("what ON UPDATE %s does for a peer's change i
   ])
   expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
 })
+
+test('a chain of rows in no order takes a few attempts for each', { timeout: 120_000 }, async () => {
+  const [a, b] = await pair(synced('messages (id text PRIMARY KEY, follows text REFERENCES messages)'))
+  await b.sql(`CREATE SEQUENCE attempts;
+    CREATE FUNCTION attempt() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('public.attempts'); RETURN coalesce(NEW, OLD); END$$;
+    CREATE TRIGGER attempt BEFORE INSERT OR DELETE ON messages FOR EACH ROW EXECUTE FUNCTION attempt();
+    ALTER TABLE messages ENABLE ALWAYS TRIGGER attempt`)
+  await a.sql(
+    'INSERT INTO messages SELECT md5(i::text), md5(nullif(i - 1, 0)::text) FROM generate_series(1, 60) i ORDER BY 1',
+  )
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT count(*)::int FROM messages')).toEqual([[60]])
+  await a.sql('DELETE FROM messages')
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE messages')).toEqual([])
+  expect(await agreed([b], 'SELECT last_value < 2 * 60 * 5 FROM attempts')).toEqual([[true]])
+})

@@ -1,0 +1,71 @@
+/**
+ * Rows that wait for each other by foreign keys, as messages that each name the one before. A new row waits for its new parent, and a
+ * deleted one for its deleted children. Tried in any other order, a chain gives way by a row or two in each pass over all of it.
+ */
+import type { Step } from './ledger.ts'
+import type { SyncedRow } from './row.ts'
+
+/** For a row, those that cannot be applied without it. Keys are compared as texts, so some may be missing. */
+export type Waiters = ReadonlyMap<SyncedRow, readonly SyncedRow[]>
+
+/** Tables are known by their sync triggers. */
+interface ForeignKey {
+  readonly child: number
+  readonly parent: number
+  readonly columns: string[]
+  readonly referenced: string[]
+  readonly holdsParent: boolean
+}
+
+const namesOf = (table: string, numbers: string): string =>
+  `ARRAY(SELECT attname::text FROM pg_attribute WHERE attrelid = ${table} AND attnum = ANY (${numbers}) ORDER BY array_position(${numbers}, attnum))`
+const FOREIGN_KEYS = `SELECT c.oid AS child, p.oid AS parent, confdeltype IN ('a', 'r', 'c') AS "holdsParent",
+    ${namesOf('conrelid', 'conkey')} AS columns, ${namesOf('confrelid', 'confkey')} AS referenced
+  FROM pg_constraint JOIN pg_trigger c ON c.tgrelid = conrelid JOIN pg_trigger p ON p.tgrelid = confrelid
+  WHERE contype = 'f' AND c.oid = ANY ($1) AND p.oid = ANY ($1)`
+
+/** Of rows that could not be applied. */
+export async function waitersAmong(step: Step, stuck: readonly SyncedRow[]): Promise<Waiters> {
+  const waiters = new Map<SyncedRow, SyncedRow[]>()
+  const rows = stuck.filter(({ problem }) => problem?.code === '23503')
+  if (rows.length < 2) return waiters
+  const add = (row: SyncedRow, waiter: SyncedRow): void => {
+    if (!waiters.has(row)) waiters.set(row, [])
+    waiters.get(row)!.push(waiter)
+  }
+  const rowsOf = (trigger: number) => rows.filter(({ table }) => table!.trigger === trigger)
+  const triggers = [...new Set(rows.map(({ table }) => table!.trigger))]
+  for (const key of await step.sql.query<ForeignKey>(FOREIGN_KEYS, [triggers])) {
+    // Another unique value may be held by a row that is not among these.
+    const keyed = rowsOf(key.parent).filter(({ table }) => table!.key.every((each) => key.referenced.includes(each)))
+    const parents = new Map(keyed.map((row) => [textOf(row, key.referenced), row]))
+    parents.delete(undefined)
+    for (const child of rowsOf(key.child)) {
+      const parent = parents.get(textOf(child, key.columns))
+      if (parent === undefined || parent === child) continue
+      if (parent.current === undefined && child.current === undefined) add(parent, child)
+      else if (key.holdsParent && parent.wanted === undefined && child.wanted === undefined) add(child, parent)
+    }
+  }
+  return waiters
+}
+
+/** Each after all that it waits for. Those in or behind a circle are left out. */
+export function inOrder(waiters: Waiters): readonly SyncedRow[] {
+  const awaited = new Map<SyncedRow, number>()
+  for (const row of [...waiters.values()].flat()) awaited.set(row, (awaited.get(row) ?? 0) + 1)
+  const ordered = [...waiters.keys()].filter((row) => !awaited.has(row))
+  for (const row of ordered)
+    for (const waiter of waiters.get(row) ?? []) {
+      awaited.set(waiter, awaited.get(waiter)! - 1)
+      if (awaited.get(waiter) === 0) ordered.push(waiter)
+    }
+  return ordered
+}
+
+/** undefined where one of the columns is NULL. */
+function textOf({ table, key, current, wanted }: SyncedRow, columns: readonly string[]): string | undefined {
+  const parts = JSON.parse(key) as string[]
+  const values = columns.map((column) => parts[table!.key.indexOf(column)] ?? (current ?? wanted)?.get(column) ?? null)
+  return values.includes(null) ? undefined : JSON.stringify(values)
+}
