@@ -164,7 +164,7 @@ function redirected(schema: Schema, { from, table: said, append }: ImportOptions
 async function ofFile(file: string, options: ImportOptions): Promise<Source> {
   const format = formatOf(file)
   if (format !== 'parquet' && format !== 'jsonl')
-    throw new ConfigError(`${basename(file)} does not say which table it is`)
+    throw new ConfigError(`${basename(file)} cannot be imported as it is: ${adviceFor(file)}`)
   const { metadata, columns } = await (format === 'parquet' ? describeParquet(file) : describeJsonLines(file))
   if (metadata !== undefined) return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
   const table = {
@@ -220,3 +220,15 @@ const LOADS: Readonly<Record<FormatName, Load>> = {
     return rowCount ?? 0
   },
 }
+
+const ADVICE: readonly (readonly [ending: RegExp, advice: string])[] = [
+  [/\.(?:gz|zip|bz2|xz|zst)$/i, 'it is compressed, so unpack it first'],
+  [/\.(?:xlsx?|ods)$/i, 'save the sheet as CSV first'],
+  [/\.json$/i, 'JSON is read with one object a line, from a file that ends in .jsonl'],
+  [/\.sql$/i, 'run it with psql, or give alopex-cli import --dialect mysql for a dump of MySQL'],
+  [/\.(?:csv|tsv|tab|txt)$/i, 'it does not say which table it is; alopex-cli import reads such files'],
+]
+
+const adviceFor = (file: string): string =>
+  ADVICE.find(([ending]) => ending.test(file))?.[1] ??
+  'its format is told by its ending, which has to be .csv, .tsv, .txt, .jsonl or .parquet'

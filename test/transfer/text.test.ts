@@ -7,12 +7,13 @@ import { Config, Database } from '../../server/library/alopex.ts'
 import { describe } from '../../server/transfer/delimited/describe.ts'
 import { columnsOf, loadText, type Told, understand } from '../../server/transfer/delimited/load.ts'
 import { exportTables } from '../../server/transfer/export.ts'
+import { importTables } from '../../server/transfer/import.ts'
 import { QUIET } from '../../server/transfer/progress.ts'
 
-function fileOf(contents: string | Buffer): string {
+function fileOf(contents: string | Buffer, name = 'people.csv'): string {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-text-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
-  const path = join(folder, 'people.csv')
+  const path = join(folder, name)
   writeFileSync(path, contents)
   return path
 }
@@ -264,4 +265,16 @@ test('a header may have years, and the names of system columns', async () => {
   expect((await load('xmin,ymin\n1,2\n')).types).toBe('xmin_2 integer, ymin integer')
   for (const name of ['xmin_2', '"XMin"'])
     expect((await load('xmin,ymin\n1,2\n', {}, `CREATE TABLE people (ymin int, ${name} int)`)).rows).toEqual(['(2,1)'])
+})
+
+test.each([
+  ['people.csv.gz', 'unpack it'],
+  ['people.XLSX', 'save the sheet as CSV'],
+  ['people.json', 'one object a line'],
+  ['people', 'told by its ending'],
+])('%s is refused with the cause', async (name, cause) => {
+  opened ??= await Database.open(Config.default().path(':memory:').sessions(2))
+  const client = await opened.pool.connect()
+  onTestFinished(() => client.release())
+  await expect(importTables(client, { from: fileOf('[]', name) }, QUIET)).rejects.toThrow(cause)
 })
