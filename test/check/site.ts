@@ -3,9 +3,11 @@
  * restarts, also of the script, and may come back as another checkout. Ports are free ones, or count up from CHECK_PORT.
  */
 import { execFile } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { freePort, type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
+import { freePortFrom } from '../../cluster-cli/free-port.ts'
+import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
 import { askAt } from './clients.ts'
 import { atLast } from './workload.ts'
 
@@ -18,6 +20,8 @@ const COMMAND_MS_MAX = 180_000
 const DOORS = ['--port', '--http-port', '--grpc-port']
 /** Between nodes: `replication enable` takes the ports above its primary's. */
 const PORTS_PER_NODE = 10
+/** Below those that the kernel hands out: it might give a door's port to another socket before the node listens there. */
+const OWN_PORTS = { from: 10_000, to: 32_000 }
 
 export class Site {
   readonly folder: string
@@ -89,8 +93,18 @@ export class Site {
     await Promise.all([...this.#servers.values()].map((server) => server.stop()))
   }
 
+  async #freePorts(): Promise<number[]> {
+    const ports: number[] = []
+    while (ports.length < DOORS.length) {
+      const port = await freePortFrom(randomInt(OWN_PORTS.from, OWN_PORTS.to))
+      const taken = [ports, ...Object.values(this.#ports)].flat()
+      if (taken.every((other) => Math.abs(other - port) >= PORTS_PER_NODE)) ports.push(port)
+    }
+    return ports
+  }
+
   async #newPorts(): Promise<number[]> {
-    if (process.env.CHECK_PORT === undefined) return await Promise.all(DOORS.map(freePort))
+    if (process.env.CHECK_PORT === undefined) return await this.#freePorts()
     const first = Number(process.env.CHECK_PORT) + PORTS_PER_NODE * Object.keys(this.#ports).length
     return [first, first + PORTS_PER_NODE - 2, first + PORTS_PER_NODE - 1]
   }
