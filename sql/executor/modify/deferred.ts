@@ -8,7 +8,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TriggerConstraint } from '../../catalog/catalog.ts'
-import type { Execution, Steps } from '../operator.ts'
+import { type Execution, SLICE_OVER, type Steps } from '../operator.ts'
 
 /** A foreign key, a unique constraint, or a constraint trigger. */
 type Deferrable = Pick<TriggerConstraint, 'oid' | 'deferrable' | 'initiallyDeferred'>
@@ -96,7 +96,10 @@ export class DeferredChecks {
       if (due.length === 0) return
       for (const entry of due) this.#running.add(entry)
       try {
-        for (const { check } of due) yield* check.run(x)
+        for (const { check } of due) {
+          yield* check.run(x)
+          if (x.sliceOver()) yield SLICE_OVER
+        }
       } finally {
         for (const entry of due) this.#running.delete(entry)
       }

@@ -21,7 +21,8 @@ import { bindNullSafe, type Callable } from '../expression/functions.ts'
 import type { Execution } from '../operator.ts'
 import { inAll, LOOSE, type Searching } from '../scan/term-search.ts'
 import type { IndexRun } from './modify-rows.ts'
-import { exclusionDetail, type TableWriter, tableFields } from './modify-table.ts'
+import type { TableWriter } from './modify-table.ts'
+import { exclusionDetail, tableFields } from './violations.ts'
 
 /** A row that excludes another. */
 export interface Opponent {

@@ -73,5 +73,10 @@ function wholeRow(run: TableRun, { txn }: Execution, key: Key, isNewest: boolean
 }
 
 /** The columns that an UPDATE names, as the other table numbers them. */
-export const assignedIn = (assigned: ReadonlySet<number>, columns: readonly number[]): ReadonlySet<number> =>
-  new Set([...assigned].map((column) => columns[column]!))
+export function assignedIn(assigned: ReadonlySet<number>, columns: readonly number[]): ReadonlySet<number> {
+  if (lastAsked?.assigned !== assigned || lastAsked.columns !== columns)
+    lastAsked = { assigned, columns, answer: new Set([...assigned].map((column) => columns[column]!)) }
+  return lastAsked.answer
+}
+/** Rows come partition by partition. */
+let lastAsked: { readonly assigned: object; readonly columns: object; readonly answer: ReadonlySet<number> } | undefined

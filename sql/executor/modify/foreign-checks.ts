@@ -16,9 +16,10 @@ import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
 import { type ForeignKey, foreignKeyOf, type IndexPath, type ParentPlace, pick } from './foreign-key.ts'
-import { sameValue, tableFields } from './modify-table.ts'
+import { sameValue } from './modify-table.ts'
 import { haveSameKeys, keepsKey, placeNow } from './recheck.ts'
 import { Router } from './route.ts'
+import { mayTell, tableFields } from './violations.ts'
 
 export type Waits<T> = Generator<Pause, T, undefined>
 
@@ -35,13 +36,14 @@ const notPresent = (x: Execution, fk: ForeignKey, detail: string) =>
     },
   )
 
-/** '(a, b)=(1, 2)' with plain names, as these messages have it. */
+/** 'Key (a, b)=(1, 2)' with plain names, as these messages have it. */
 function described(x: Execution, table: RelationRow, columns: readonly number[], values: Row): string {
+  if (!columns.every(mayTell(x.catalog, table, x.context))) return 'Key'
   const rows = columns.map((column) => table.columns[column - 1]!)
   const texts = rows.map((row, i) =>
     values[i] === null ? 'null' : x.catalog.type(row.type).output(values[i]!, x.context),
   )
-  return `(${rows.map((row) => row.name).join(', ')})=(${texts.join(', ')})`
+  return `Key (${rows.map((row) => row.name).join(', ')})=(${texts.join(', ')})`
 }
 
 /** Throws 23503 unless the parent of these child values is there; locks it. */
@@ -52,7 +54,7 @@ export function* childCheck(x: Execution, fk: ForeignKey, values: Row, verified:
     throw notPresent(
       x,
       fk,
-      `Key ${described(x, fk.childTable, fk.constraint.columns, values)} is not present in table "${fk.parentTable.name}".`,
+      `${described(x, fk.childTable, fk.constraint.columns, values)} is not present in table "${fk.parentTable.name}".`,
     )
 }
 
@@ -318,7 +320,7 @@ export function* noAction(x: Execution, fk: ForeignKey, values: Row, replaceable
     '23503',
     `update or delete on table "${fk.parentTable.name}" violates foreign key constraint "${fk.constraint.name}" on table "${fk.childTable.name}"`,
     {
-      detail: `Key ${described(x, fk.parentTable, fk.constraint.foreignKey!.columns, values)} is still referenced from table "${fk.childTable.name}".`,
+      detail: `${described(x, fk.parentTable, fk.constraint.foreignKey!.columns, values)} is still referenced from table "${fk.childTable.name}".`,
       ...tableFields(x.catalog, fk.childTable),
       constraint: fk.constraint.name,
     },

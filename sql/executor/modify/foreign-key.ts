@@ -160,7 +160,12 @@ export class ForeignKey {
     let best: IndexPath | null = null
     for (const { relation, space, clustered } of candidates) {
       const index = relation.index!
-      if (!index.valid || index.method !== 'btree' || !holdsForChildren(index.predicate, constraint.columns)) continue
+      if (
+        !index.valid ||
+        !['btree', 'hash'].includes(index.method) ||
+        !holdsForChildren(index.predicate, constraint.columns)
+      )
+        continue
       const order: number[] = []
       for (const key of index.keys) {
         const at = key.column === 0 ? -1 : constraint.columns.indexOf(key.column)

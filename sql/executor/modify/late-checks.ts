@@ -8,7 +8,8 @@ import { type Execution, Pause, SLICE_OVER } from '../operator.ts'
 import { ExclusionRun } from './exclusion.ts'
 import { entriesIn, type Waits } from './foreign-checks.ts'
 import { IndexRun, outlastAny } from './modify-rows.ts'
-import { type IndexWriter, keyDetail, type TableWriter, tableFields } from './modify-table.ts'
+import type { IndexWriter, TableWriter } from './modify-table.ts'
+import { keyDetail, tableFields } from './violations.ts'
 
 export function* uniqueCheck(
   x: Execution,

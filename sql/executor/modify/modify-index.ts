@@ -20,7 +20,8 @@ import { type Execution, type MutableRow, type Pause, SLICE_OVER } from '../oper
 import { ExclusionRun } from './exclusion.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { IndexRun, TableRun } from './modify-rows.ts'
-import { type IndexWriter, indexWriter, keyDetail, type TableWriter, tableFields, tableWriter } from './modify-table.ts'
+import { type IndexWriter, indexWriter, type TableWriter, tableWriter } from './modify-table.ts'
+import { keyDetail, tableFields } from './violations.ts'
 
 /**
  * Writes the entries of `index` for every row of `table`. Descriptors as they will be; `index` need not be in

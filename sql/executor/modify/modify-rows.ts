@@ -32,18 +32,11 @@ import { type Execution, type MutableRow, Pause } from '../operator.ts'
 import { ExclusionRun } from './exclusion.ts'
 import type { ForeignQueue } from './modify-foreign.ts'
 import type { AskPolicies } from './modify-policies.ts'
-import {
-  boundViolation,
-  checkViolation,
-  type IndexWriter,
-  notNullViolation,
-  sameImage,
-  type TableWriter,
-  uniqueViolation,
-} from './modify-table.ts'
+import { type IndexWriter, sameImage, type TableWriter } from './modify-table.ts'
 import { isChanged } from './recheck.ts'
 import { asReturned, type Destination, destination, Router } from './route.ts'
 import { type TriggerRun, triggersOf } from './triggers.ts'
+import { boundViolation, checkViolation, notNullViolation, uniqueViolation } from './violations.ts'
 
 /** Another transaction has changed the row since the snapshot. */
 export const CHANGED = Symbol('changed')
@@ -69,6 +62,8 @@ export function outlastAny(txn: Txn, keys: readonly Key[]): Promise<unknown> | u
   }
   return undefined
 }
+
+const hasAny = (set: ReadonlySet<number>, some: readonly number[]): boolean => some.some((each) => set.has(each))
 
 const CHANGES = { update: 'updated', delete: 'deleted', 'update or delete': 'updated or deleted' } as const
 /** A trigger's own statements have changed the row that the statement is about to change. */
@@ -316,9 +311,15 @@ export class TableRun {
       writer.table.parents !== undefined
   }
 
-  generate(row: MutableRow): void {
+  /** `assigned`: the columns that an update sets. What is computed from none of them stays, unless a trigger has had the row. */
+  generate(row: MutableRow, assigned?: ReadonlySet<number>): void {
     const { generated } = this.writer
-    for (let i = 0; i < generated.length; i++) row[generated[i]!.position] = this.#generated[i]!(row)
+    for (let i = 0; i < generated.length; i++) {
+      const { position, attributes } = generated[i]!
+      const isStale =
+        assigned === undefined || this.triggers?.changesRows('update') === true || hasAny(assigned, attributes)
+      if (isStale) row[position] = this.#generated[i]!(row)
+    }
   }
 
   /**
@@ -326,9 +327,14 @@ export class TableRun {
    * with it; policies do not hold for foreign keys' actions, nor views' checks for what ON CONFLICT may leave out.
    * `routed`: its key has led it here.
    */
-  prepare(row: MutableRow, by?: 'inserted' | 'proposed' | 'updated', routed = false): void {
+  prepare(
+    row: MutableRow,
+    by?: 'inserted' | 'proposed' | 'updated',
+    routed = false,
+    assigned?: ReadonlySet<number>,
+  ): void {
     const { notNull, checks } = this.writer
-    this.generate(row)
+    this.generate(row, assigned)
     if (by !== undefined) this.askPolicies?.(by === 'proposed' ? 'inserted' : by, row)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!
@@ -594,7 +600,7 @@ export class TableRun {
     const moved = newKey !== key
     while (this.#stage <= this.indexes.length) {
       const index = this.indexes[this.#stage - 1]!
-      if (moved || this.#changes(index.writer.attributes, old, row)) {
+      if (moved || (this.#changes(index.writer.attributes, old, row) && !this.#isRestated(index, old, row))) {
         const waiting = this.#replaceEntry(index, key, old, newKey, row)
         if (waiting !== undefined) return waiting
       }
@@ -638,6 +644,16 @@ export class TableRun {
       if (at >= 0 && old[at] !== row[at]) return true
     }
     return false
+  }
+
+  /** ORMs set every column. Comparing bytes is far cheaper than finding a value's terms, or a vector's place in its graph. */
+  #isRestated({ writer: { terms, vector, attributes } }: IndexRun, old: Row, row: Row): boolean {
+    if (terms === undefined && vector === undefined) return false
+    for (const attribute of attributes) {
+      const at = this.writer.position[attribute]!
+      if (at >= 0 && !sameImage(this.writer, attribute, old[at]!, row[at]!)) return false
+    }
+    return true
   }
 
   #replaceEntry(index: IndexRun, oldKey: Key, old: Row, key: Key, row: Row): Promise<unknown> | undefined {

@@ -24,24 +24,18 @@ import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
-import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
-import { SYSTEM_PATH } from '../../catalog/names.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
-import { indexText } from '../../catalog/print/deparse.ts'
-import { allows, columnAllows, hasPolicies, securable } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, mapChildren } from '../../plan/walk.ts'
-import { type ErrorFields, type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { imageOf } from '../../types/record/record.ts'
-import type { TypeContext } from '../../types/type.ts'
-import type { Row, Value } from '../../types/value.ts'
+import type { Value } from '../../types/value.ts'
 import { type VectorEntry, vectorEntry } from '../../vector/entry.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { type CallSite, callSite } from '../expression/functions.ts'
-import type { Execution, MutableRow } from '../operator.ts'
+import type { MutableRow } from '../operator.ts'
 
 export interface IndexWriter {
   readonly relation: RelationRow
@@ -89,7 +83,12 @@ export interface TableWriter {
       }
     | undefined
   readonly indexes: readonly IndexWriter[]
-  readonly generated: readonly { readonly position: number; readonly value: Compiled<Value> }[]
+  /** `attributes`: of the column itself, and of those that it is computed from. */
+  readonly generated: readonly {
+    readonly position: number
+    readonly value: Compiled<Value>
+    readonly attributes: readonly number[]
+  }[]
   readonly notNull: readonly { readonly position: number; readonly column: ColumnRow }[]
   readonly checks: readonly { readonly constraint: ConstraintRow; readonly holds: Compiled<Value> }[]
   /** What a partition's bound asks of its rows. */
@@ -149,7 +148,13 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
     generated: live.flatMap((column, i) =>
       column.generated === undefined || column.default === undefined
         ? []
-        : [{ position: i, value: compileValue(overRow(column.default, table), env) }],
+        : [
+            {
+              position: i,
+              value: compileValue(overRow(column.default, table), env),
+              attributes: [column.number, ...attributesIn(column.default, table)],
+            },
+          ],
     ),
     notNull: live.flatMap((column, i) => (column.notNull ? [{ position: i, column }] : [])),
     checks: checks
@@ -222,19 +227,10 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
       })
     : undefined
   const withExpressions = info.keys.some((key) => key.column === 0)
-  const attributes = new Set<number>()
-  const collect = (e: Expression): void => {
-    if (e.kind === 'var') {
-      if (e.column > 0) attributes.add(e.column)
-      else for (const column of table.columns) attributes.add(column.number)
-    }
-    forEachChild(e, collect)
-  }
-  for (const key of info.keys) {
-    if (key.column > 0) attributes.add(key.column)
-    else collect(key.expression!)
-  }
-  if (info.predicate !== undefined) collect(info.predicate)
+  const attributes = new Set([
+    ...info.keys.flatMap((key) => (key.column > 0 ? key.column : attributesIn(key.expression!, table))),
+    ...(info.predicate === undefined ? [] : attributesIn(info.predicate, table)),
+  ])
   return {
     relation,
     info,
@@ -266,6 +262,13 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
       exclusionOperator(catalog, info, operator, i),
     ),
   }
+}
+
+function attributesIn(e: Expression, table: RelationRow): number[] {
+  if (e.kind === 'var') return e.column > 0 ? [e.column] : table.columns.map(({ number }) => number)
+  const found: number[] = []
+  forEachChild(e, (child) => found.push(...attributesIn(child, table)))
+  return found
 }
 
 function exclusionOperator(catalog: Catalog, { keys }: IndexRow, operator: Oid, at: number) {
@@ -305,158 +308,6 @@ export function overRow(e: Expression, table: RelationRow): Expression {
     }
   }
   return lower(e)
-}
-
-// ---- violations, in PostgreSQL's words
-
-export const tableFields = (catalog: Catalog, table: RelationRow): ErrorFields => ({
-  schema: catalog.namespace(table.namespace)?.name,
-  table: table.name,
-})
-
-export function notNullViolation(
-  catalog: Catalog,
-  table: RelationRow,
-  column: ColumnRow,
-  row: Row,
-  context: TypeContext,
-): SqlError {
-  return sqlError(
-    '23502',
-    `null value in column "${column.name}" of relation "${table.name}" violates not-null constraint`,
-    {
-      detail: failingRow(catalog, table, row, context),
-      ...tableFields(catalog, table),
-      column: column.name,
-    },
-  )
-}
-
-export function checkViolation(
-  catalog: Catalog,
-  table: RelationRow,
-  constraint: ConstraintRow,
-  row: Row,
-  context: TypeContext,
-): SqlError {
-  return sqlError('23514', `new row for relation "${table.name}" violates check constraint "${constraint.name}"`, {
-    detail: failingRow(catalog, table, row, context),
-    ...tableFields(catalog, table),
-    constraint: constraint.name,
-  })
-}
-
-export function boundViolation(catalog: Catalog, table: RelationRow, row: Row, context: TypeContext): SqlError {
-  return sqlError('23514', `new row for relation "${table.name}" violates partition constraint`, {
-    detail: failingRow(catalog, table, row, context),
-    ...tableFields(catalog, table),
-  })
-}
-
-/** A view's WITH CHECK OPTION is not kept. */
-export function viewViolation(
-  catalog: Catalog,
-  view: string,
-  table: RelationRow,
-  row: Row,
-  context: TypeContext,
-): SqlError {
-  return sqlError('44000', `new row violates check option for view "${view}"`, {
-    detail: failingRow(catalog, table, row, context),
-  })
-}
-
-/** PostgreSQL's limit on each value in a failing row's description. */
-const FIELD_BYTES_MAX = 64
-
-/** Not for who may not see every row: the values may be another's. */
-function failingRow(catalog: Catalog, table: RelationRow, row: Row, context: TypeContext): string | undefined {
-  const role = roleOf(context)
-  if (role !== undefined && hasPolicies(catalog, table, role)) return undefined
-  const live = table.columns.filter((column) => !column.dropped)
-  const values = live.map((column, i) => clippedValue(row[i]!, column.type, context))
-  return `Failing row contains (${values.join(', ')}).`
-}
-
-export function clippedValue(value: Value, type: Oid, context: TypeContext): string {
-  if (value === null) return 'null'
-  const text = context.type(type).output(value, context)
-  return Buffer.byteLength(text) <= FIELD_BYTES_MAX ? text : `${clipped(text)}...`
-}
-
-/** As many whole characters as fit. */
-function clipped(text: string): string {
-  let bytes = 0
-  let end = 0
-  for (const character of text) {
-    bytes += Buffer.byteLength(character)
-    if (bytes > FIELD_BYTES_MAX) break
-    end += character.length
-  }
-  return text.slice(0, end)
-}
-
-/** The constraint that an index belongs to has the index's name in messages. */
-export function uniqueViolation(
-  catalog: Catalog,
-  table: RelationRow,
-  index: RelationRow,
-  key: Row,
-  context: TypeContext,
-): SqlError {
-  return sqlError('23505', `duplicate key value violates unique constraint "${index.name}"`, {
-    detail: keyDetail(catalog, index, key, context, 'already exists'),
-    ...tableFields(catalog, table),
-    constraint: index.name,
-  })
-}
-
-/** Whoever runs the statement; undefined where rows are written without a session. */
-const roleOf = (context: TypeContext): Oid | undefined => (context as Partial<CatalogCallContext>).userOid
-
-/** 'Key (a)=(1) already exists.'; undefined for who may not see the key in every row. */
-export function keyDetail(
-  catalog: Catalog,
-  index: RelationRow,
-  key: Row,
-  context: TypeContext,
-  what: string,
-): string | undefined {
-  const table = catalog.relation(index.index!.table)!
-  const role = roleOf(context)
-  if (role !== undefined && !seesKeys(catalog, role, table, index.index!.keys)) return undefined
-  return `Key ${keyDescription(catalog, index, key, context)} ${what}.`
-}
-
-/** 'Key (a)=(1) conflicts with existing key (a)=(1).'; undefined for who may not see the key in every row. */
-export function exclusionDetail(
-  { catalog, context }: Pick<Execution, 'catalog' | 'context'>,
-  index: RelationRow,
-  key: Row,
-  other: Row,
-  building: boolean,
-): string | undefined {
-  const theirs = keyDescription(catalog, index, other, context)
-  return keyDetail(catalog, index, key, context, `conflicts with ${building ? '' : 'existing '}key ${theirs}`)
-}
-
-function seesKeys(catalog: Catalog, role: Oid, table: RelationRow, keys: IndexRow['keys']): boolean {
-  if (hasPolicies(catalog, table, role)) return false
-  const object = securable(catalog, 'relation', table.oid)!
-  return keys.every(({ column }) =>
-    column === 0
-      ? allows(catalog, role, object, 'r')
-      : columnAllows(catalog, role, object, table.columns[column - 1]!, 'r'),
-  )
-}
-
-/** '(a, lower(b))=(1, x)' */
-function keyDescription(catalog: Catalog, index: RelationRow, key: Row, context: TypeContext): string {
-  const scope = { catalog, searchPath: context.searchPath ?? SYSTEM_PATH }
-  const { keys } = index.index!
-  const names = keys.map((_, i) => indexText(scope, index, i + 1, true))
-  const values = keys.map(({ type }, i) => (key[i] === null ? 'null' : context.type(type).output(key[i]!, context)))
-  return `(${names.join(', ')})=(${values.join(', ')})`
 }
 
 export const constraintOf = (table: RelationRow, index: RelationRow): ConstraintRow | undefined =>

@@ -5,7 +5,7 @@ import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import type { Execution } from '../operator.ts'
-import { viewViolation } from './modify-table.ts'
+import { viewViolation } from './violations.ts'
 
 export interface ViewChecks {
   bind(x: Execution): (row: Row) => void

@@ -13,7 +13,8 @@ import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileValue } from '../expression/compile.ts'
 import type { Execution, MutableRow } from '../operator.ts'
-import { clippedValue, overRow, positionsOf, tableFields } from './modify-table.ts'
+import { overRow, positionsOf } from './modify-table.ts'
+import { clippedValue, mayTell, tableFields } from './violations.ts'
 
 /** A table under the one that was named. Rows are of live columns. */
 export interface Destination {
@@ -109,7 +110,9 @@ export class Router {
     const names = keys.map((key) => keyText({ catalog, searchPath: SYSTEM_PATH }, table, key, false))
     const shown = keys.map(({ type }, i) => clippedValue(values[i]!, type, context))
     return sqlError('23514', `no partition of relation "${table.name}" found for row`, {
-      detail: `Partition key of the failing row contains (${names.join(', ')}) = (${shown.join(', ')}).`,
+      detail: !keys.map(({ column }) => column).every(mayTell(catalog, table, context))
+        ? undefined
+        : `Partition key of the failing row contains (${names.join(', ')}) = (${shown.join(', ')}).`,
       ...tableFields(catalog, table),
     })
   }

@@ -120,9 +120,10 @@ function* updated(update: Update, x: Execution): Steps {
       for (;;) {
         const place: Place | undefined = placeOf?.(key)
         const at = place?.run ?? run
+        const assigned = place === undefined ? update.assigned : assignedIn(update.assigned, place.columns)
         if (place !== undefined) {
           isShown = at.triggers?.changesRows('update') === true
-          if (at.triggers !== undefined) at.triggers.assigned = assignedIn(update.assigned, place.columns)
+          if (at.triggers !== undefined) at.triggers.assigned = assigned
         }
         while ((next = repeatable(x, values, from)) === undefined) yield stopOf(x)
         hasOthers ||= x.txn.written !== written
@@ -152,7 +153,7 @@ function* updated(update: Update, x: Execution): Steps {
               break
             }
           } else {
-            at.prepare(next, 'updated')
+            at.prepare(next, 'updated', false, assigned)
             let wait = at.update(key, old, next, isNewest)
             for (; wait !== undefined && wait !== CHANGED; wait = at.update(key, old, next, isNewest))
               yield new Pause(wait)
