@@ -17,7 +17,7 @@ import type { Snapshot } from '../../replication/raft/message.ts'
 import type { RangeGroups } from '../../replication/ranges/ranges.ts'
 import { type Credentials, memberCredentials } from '../../replication/transport/certificate.ts'
 import { Mesh } from '../../replication/transport/mesh.ts'
-import { OBJECTS_VERSION, QUORUM_VERSION, VERSION } from '../../replication/transport/version.ts'
+import { CATALOG_VERSIONS, QUORUM_VERSION, VERSION } from '../../replication/transport/version.ts'
 import type {
   Activity,
   Caller,
@@ -552,8 +552,8 @@ export class Node implements Cluster {
   get fragments(): Cluster['fragments'] {
     return this.#ranges === undefined || this.isReplica ? undefined : this.#fragments
   }
-  get hasOlderNodes(): boolean {
-    return this.#roster.version < OBJECTS_VERSION
+  allKnow(novelty: keyof typeof CATALOG_VERSIONS): boolean {
+    return this.#roster.version >= CATALOG_VERSIONS[novelty]
   }
 
   get firstPid(): number {

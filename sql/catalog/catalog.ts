@@ -13,6 +13,7 @@ import type { CollationLocale } from '../types/text/collator.ts'
 import type { RowStorage, TypeLookup } from '../types/type.ts'
 import type { Int64, Value } from '../types/value.ts'
 import type { Options, ServerRow, UserMappingRow, WrapperRow } from './descriptors/foreign.ts'
+import type { SystemGrants } from './privileges/system-grants.ts'
 import type { RowOf } from './store/objects.ts'
 import type { ConfigurationRow, DictionaryRow } from './types/text-search.ts'
 
@@ -84,6 +85,8 @@ export interface Catalog extends TypeLookup {
   role(oid: Oid): RoleRow | undefined
   roleByName(name: string): RoleRow | undefined
   roles(): Iterable<RoleRow>
+  /** Privileges on tablespaces and parameters. */
+  sharedGrants(): Iterable<SystemGrants>
   database(oid: Oid): DatabaseRow | undefined
   databaseByName(name: string): DatabaseRow | undefined
   databases(): Iterable<DatabaseRow>
@@ -140,6 +143,7 @@ export type Descriptor =
   | WrapperRow
   | ServerRow
   | UserMappingRow
+  | SystemGrants
 export type DescriptorKind =
   | 'namespace'
   | 'relation'
@@ -161,6 +165,8 @@ export type DescriptorKind =
   | 'foreign-data-wrapper'
   | 'foreign-server'
   | 'user-mapping'
+  | 'system-grants'
+  | 'shared-grants'
 
 /** The catalog of a transaction with DDL. Reads see its own changes at once. */
 export interface CatalogEditor extends Catalog {

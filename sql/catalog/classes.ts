@@ -32,6 +32,8 @@ export const CLASS = {
   conversion: oid(2607),
   statistics: oid(2619),
   defaultAcl: oid(826),
+  initialAcl: oid(3394),
+  parameter: oid(6243),
   eventTrigger: oid(3466),
   publication: oid(6104),
   publicationTable: oid(6106),
@@ -66,12 +68,15 @@ export const CLASS_OF: Readonly<Record<DescriptorKind, Oid>> = {
   'foreign-data-wrapper': CLASS.wrapper,
   'foreign-server': CLASS.server,
   'user-mapping': CLASS.userMapping,
+  'system-grants': CLASS.initialAcl,
+  'shared-grants': CLASS.parameter,
 }
 export const KIND_OF: ReadonlyMap<Oid, DescriptorKind> = new Map(
   Object.entries(CLASS_OF).map(([kind, classOid]) => [classOid, kind as DescriptorKind]),
 )
 
 /** Roles and databases belong to the cluster, and so do comments on them. */
-export const isShared = (kind: DescriptorKind): boolean => kind === 'role' || kind === 'database'
+export const isShared = (kind: DescriptorKind): boolean =>
+  kind === 'role' || kind === 'database' || kind === 'shared-grants'
 export const isSharedClass = (classOid: Oid): boolean =>
   classOid === CLASS.role || classOid === CLASS.database || classOid === CLASS.tablespace

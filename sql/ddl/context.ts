@@ -19,6 +19,7 @@ import type { ACL_RIGHTS } from '../catalog/privileges/acl.ts'
 import { allows, memberships, ownedBy, securable } from '../catalog/privileges/privileges.ts'
 import { Busy, type Editor } from '../catalog/store/editor.ts'
 import type { Backend } from '../session/backend.ts'
+import type { Novelty } from '../session/nodes/cluster.ts'
 import { bindContext, type Statement } from '../session/statement.ts'
 import { define, type UtilityCall } from '../session/utility.ts'
 import { type ErrorFields, type SqlError, sqlError } from '../types/error.ts'
@@ -28,6 +29,8 @@ import { commandEnds, commandStarts } from './events/event-firing.ts'
 import { holdTexts } from './kept-texts.ts'
 import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
+import { followExtensions } from './privileges/extension-grants.ts'
+import { lockRoles } from './privileges/role-locks.ts'
 import { lockLabels } from './types/enum-labels.ts'
 
 export interface Ddl {
@@ -74,8 +77,10 @@ export function defineDdl<K extends TagOf>(
         const mark = ddl.editor.mark()
         const result = await run(ddl, body)
         if (session.transaction.txn === txn) {
+          followExtensions(ddl.editor, mark)
           holdTexts(ddl, mark)
           await lockDependencies(ddl, mark, committed)
+          await lockRoles(ddl, mark, committed)
           await lockLabels(ddl, mark, committed)
         }
         grantDefaults(ddl.editor, mark)
@@ -107,11 +112,12 @@ export function beginDdl(session: Backend, call: UtilityCall, statement: Stateme
 export const binder = (ddl: Ddl): BindContext => bindContext(ddl.session, ddl.statement.source, [], true)
 
 /** False during a cluster's upgrade, when nothing may be stored that only this release reads. */
-export const isUpgraded = (ddl: Ddl): boolean => ddl.session.server.cluster?.hasOlderNodes !== true
+export const isUpgraded = (ddl: Ddl, novelty: Novelty = 'objects'): boolean =>
+  ddl.session.server.cluster?.allKnow(novelty) !== false
 
 /** A node stops at a kind of descriptor that it does not know. */
-export function requireUpgraded(ddl: Ddl, objects: string): void {
-  if (!isUpgraded(ddl))
+export function requireUpgraded(ddl: Ddl, objects: string, novelty?: Novelty): void {
+  if (!isUpgraded(ddl, novelty))
     throw sqlError('55000', `cannot create ${objects} while nodes of an earlier release are in the cluster`, {
       hint: 'Upgrade or remove them first.',
     })

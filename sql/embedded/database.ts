@@ -20,7 +20,7 @@ import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import { readCommonObjects } from '../catalog/builtin/builtin.ts'
 import type { DatabaseRow, RoleRow } from '../catalog/catalog.ts'
 import { installCatalogFunctions } from '../catalog/functions/functions.ts'
-import { allows } from '../catalog/privileges/privileges.ts'
+import { allows, maySet } from '../catalog/privileges/privileges.ts'
 import { type CatalogStore, openCatalogStore } from '../catalog/store/store.ts'
 import { registerDdl } from '../ddl/ddl.ts'
 import { Counters } from '../executor/counters.ts'
@@ -459,7 +459,7 @@ class Node implements EmbeddedDatabase, Server {
       for (const name of ['lc_collate', 'lc_ctype']) layers.push([name, row.locale.name, OVERRIDE])
     for (const [name, value] of options.parameters) {
       const definition = settingDefinition(name)
-      if (definition !== undefined) checkContext(definition, role.superuser, 'connecting')
+      if (definition !== undefined) checkContext(definition, maySet(shared, role.oid, name), 'connecting')
       layers.push([definition?.name ?? name, value, { source: 'client' }])
     }
     if (options.isSteering !== true) refuseMoved(row, options)

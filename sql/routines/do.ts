@@ -1,5 +1,6 @@
 /** DO: a block without a name, run once (PostgreSQL 15 manual, "DO"). */
 
+import { requireLanguage } from '../catalog/privileges/privileges.ts'
 import { mayEndTransaction } from '../session/control.ts'
 import { define } from '../session/utility.ts'
 import { sqlError } from '../types/error.ts'
@@ -20,6 +21,7 @@ export function registerDo(): void {
     if (['sql', 'c', 'internal'].includes(language))
       throw sqlError('0A000', `language "${language}" does not support inline code execution`)
     if (language !== 'plpgsql') throw sqlError('42704', `language "${language}" does not exist`)
+    requireLanguage(session.catalog, session.userOid, language)
     const text = body
     const compiled = compiling('inline_code_block', text, statement.source, () => compileInline(session, text))
     const isTop = mayEndTransaction(session, call)

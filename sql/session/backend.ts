@@ -19,7 +19,7 @@ import type { Attempt } from '../executor/exchange/attempt.ts'
 import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Pause } from '../executor/operator.ts'
-import { unlessSuspend, type Wait } from '../executor/suspend.ts'
+import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { clearDeadline, isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
@@ -654,6 +654,15 @@ export abstract class Backend implements ContextHost {
   takeTurn(): void {
     setDeadline(this.deadline, this.#checkInterrupts)
     quoteAs(this.settings.quick)
+  }
+
+  awaitAlterations(relations: Iterable<Oid>): void {
+    for (const relation of relations) {
+      const target = `relation ${relation}`
+      if (!this.kv.excludesReader(target, this.pid)) continue
+      const granted = this.transaction.beforeWaiting().lockTarget(target, 'access-share', 'wait')
+      if (granted instanceof Promise) throw new Suspend(granted, 'Lock')
+    }
   }
 
   /** Each statement of a query string has the whole time. */

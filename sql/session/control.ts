@@ -5,7 +5,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { resolveTypeName } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import { namespaceNamed } from '../catalog/names.ts'
-import { ownedBy, refuseRestricted } from '../catalog/privileges/privileges.ts'
+import { maySet, ownedBy, refuseRestricted } from '../catalog/privileges/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Backend } from './backend.ts'
@@ -270,30 +270,30 @@ export function showByName(session: Backend, name: string): string {
 
 /** SET name TO value, undefined its default: set_config. */
 export function setByName(session: Backend, name: string, value: string | undefined, local: boolean): void {
-  setOne(session, name, value, local, session.isSuperuser)
+  setOne(session, name, value, local, maySet(session.catalog, session.userOid, name))
 }
 
 function setVariable(session: Backend, node: VariableSetStmt, call: UtilityCall): void {
   const name = node.name ?? ''
   const local = node.is_local === true
-  const superuser = session.isSuperuser
+  const isPrivileged = maySet(session.catalog, session.userOid, name)
   if (local && node.kind !== 'VAR_SET_MULTI') warnWithoutBlock(session, call, 'SET LOCAL')
   switch (node.kind!) {
     case 'VAR_SET_VALUE': {
       const args = node.args ?? []
       if (name === 'timezone' && args[0] !== undefined && 'TypeCast' in args[0]) {
-        session.settings.set(name, `INTERVAL '${intervalText(session, args[0].TypeCast)}'`, local, superuser)
+        session.settings.set(name, `INTERVAL '${intervalText(session, args[0].TypeCast)}'`, local, isPrivileged)
         return
       }
-      setOne(session, name, listText(name, args), local, superuser)
+      setOne(session, name, listText(name, args), local, isPrivileged)
       return
     }
     case 'VAR_SET_DEFAULT':
     case 'VAR_RESET':
-      setOne(session, name, undefined, local, superuser)
+      setOne(session, name, undefined, local, isPrivileged)
       return
     case 'VAR_SET_CURRENT':
-      session.settings.set(name, session.settings.get(name), local, superuser)
+      session.settings.set(name, session.settings.get(name), local, isPrivileged)
       return
     case 'VAR_SET_MULTI':
       if (name === 'TRANSACTION') {
@@ -313,7 +313,7 @@ function setVariable(session: Backend, node: VariableSetStmt, call: UtilityCall)
               `default_${option.DefElem.defname}`,
               normal(option.DefElem.defname!, constantText(option.DefElem.arg)),
               local,
-              superuser,
+              isPrivileged,
             )
         }
         return
@@ -358,16 +358,22 @@ function memberOf(session: Backend, member: number, role: number): boolean {
 }
 
 /** Sets one setting; another session user begins without SET ROLE. */
-function setOne(session: Backend, name: string, value: string | undefined, local: boolean, superuser: boolean): void {
+function setOne(
+  session: Backend,
+  name: string,
+  value: string | undefined,
+  local: boolean,
+  isPrivileged: boolean,
+): void {
   const known = name.toLowerCase()
   checkIdentity(session, known, value)
   if (known !== 'session_authorization') {
-    session.settings.set(name, value, local, superuser)
+    session.settings.set(name, value, local, isPrivileged)
     return
   }
   const user = value === 'default' ? undefined : value
-  session.settings.set('role', user === undefined ? undefined : 'none', local, superuser)
-  session.settings.set(name, user, local, superuser)
+  session.settings.set('role', user === undefined ? undefined : 'none', local, isPrivileged)
+  session.settings.set(name, user, local, isPrivileged)
 }
 
 /** SET CONSTRAINTS: those of the name in the first schema that has any; not deferrable ones matter only to DEFERRED. */

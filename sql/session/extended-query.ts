@@ -119,9 +119,7 @@ export class ExtendedQuery implements NamedQueries {
     const named = new Set(Array.from(prepared.relationsUsed, (oid) => `relation ${oid}`))
     const needed = locks.filter(({ target }) => named.has(target))
     if (!needed.some(({ target }) => kv.excludesReader(target, pid))) return prepared
-    const txn = transaction.ensure()
-    // A snapshot that will be kept is older than what is waited for.
-    if (transaction.isolation !== 'read-committed' && !transaction.deferrable && !txn.hasBegun) txn.beginStatement()
+    const txn = transaction.beforeWaiting()
     // All of them, and in Execute's order: another would invite deadlocks.
     for (const { target, mode } of needed) {
       const granted = txn.lockTarget(target, mode, 'wait')

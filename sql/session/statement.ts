@@ -143,6 +143,8 @@ export interface StatementHost {
   readonly transaction?: { readonly txn: { readonly hasBeneath: boolean } | undefined }
   /** Makes its deadline the one that holds. */
   takeTurn?(): void
+  /** Throws Suspend while another transaction has one of them to itself. */
+  awaitAlterations?(relations: Iterable<Oid>): void
 }
 
 const CONSTANT_BYTES_MAX = 256 << 10
@@ -240,7 +242,7 @@ export function prepareQuery(
     const context = bindContext(host, statement.source, statement.givenTypes, !parameters, statement.reading)
     if (statement.labels !== undefined) context.labels = new Map(statement.labels)
     const b = statement.variables === undefined ? context : { ...context, variables: statement.variables }
-    return planQuery(host, b, bind(b, statement.node), statement.uses++ > 0 || parameters, peek)
+    return planQuery(host, b, bindSettled(host, b, statement.node), statement.uses++ > 0 || parameters, peek)
   }
   // Most statements never see the catalog change, and are spared noting what they rest on.
   const hasSeenChange = known !== undefined && known.catalogVersion !== host.catalog.version
@@ -248,6 +250,16 @@ export function prepareQuery(
   statement.prepared = prepared
   if (prepared.isLarge) statement.forget?.()
   return prepared
+}
+
+/** What does not fit a table now may fit it once the migration that has locked it is committed. */
+export function bindSettled(host: StatementHost, b: BindContext, node: Node): Query {
+  try {
+    return bind(b, node)
+  } catch (error) {
+    if (error instanceof SqlError && /^(42|22)/.test(error.code)) host.awaitAlterations?.(b.relationsUsed)
+    throw error
+  }
 }
 
 const grounds = new WeakMap<PreparedQuery, Grounded<PreparedQuery>['holds']>()

@@ -118,6 +118,13 @@ export class Transaction {
     return this.txn
   }
 
+  /** The same for locking tables ahead of a statement: a snapshot that will be kept is older than what is waited for. */
+  beforeWaiting(): Txn {
+    const txn = this.ensure()
+    if (this.isolation !== 'read-committed' && !this.deferrable && !txn.hasBegun) txn.beginStatement()
+    return txn
+  }
+
   /** Transactions and functions that keep an old snapshot do without indexes that were filled since. */
   get catalog(): CatalogView {
     if (this.#editor === undefined && this.kept !== undefined) return this.kept

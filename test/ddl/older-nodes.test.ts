@@ -7,9 +7,9 @@ async function open() {
   const { ask, close, database } = await openEmbedded()
   onTestFinished(close)
   await ask('set enable_seqscan = off')
-  const cluster = { hasOlderNodes: true, checkCommit() {}, unconfirmed() {} }
+  const cluster = { allKnow: () => false, checkCommit() {}, unconfirmed() {} }
   Object.assign(database, { cluster })
-  return { ask, upgrade: () => Object.assign(cluster, { hasOlderNodes: false }) }
+  return { ask, upgrade: () => Object.assign(cluster, { allKnow: () => true }) }
 }
 
 test.skipIf(isCluster).each(['index', 'index concurrently'])(
@@ -39,8 +39,10 @@ test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', asy
     'create foreign data wrapper w',
     'create text search configuration c (copy = english)',
     'create text search dictionary d (template = simple)',
+    'grant select on pg_statistic to public',
+    'grant set on parameter log_statement to public',
   ]
   for (const statement of statements) expect(await ask(statement)).toContain('55000')
   upgrade()
-  for (const statement of statements) expect(await ask(statement)).toMatch(/^CREATE/)
+  for (const statement of statements) expect(await ask(statement)).toMatch(/^(CREATE|GRANT)/)
 })

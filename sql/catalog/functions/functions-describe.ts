@@ -20,6 +20,7 @@ import {
   relationName,
 } from '../names.ts'
 import { grantableColumn } from '../privileges/column-grants.ts'
+import { grantsOn } from '../privileges/system-grants.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import {
   findConstraint,
@@ -323,6 +324,13 @@ const CLASSES: ReadonlyMap<Oid, Describe> = new Map<Oid, Describe>([
   [CLASS.language, fromData('pg_language', 'language', 'language', 'lanname')],
   [CLASS.accessMethod, fromData('pg_am', 'access method', 'access method', 'amname')],
   [CLASS.tablespace, fromData('pg_tablespace', 'tablespace', 'tablespace', 'spcname')],
+  [
+    CLASS.parameter,
+    (c, object) => {
+      const row = grantsOn(c.catalog, 'parameter', object)
+      return row && { text: `parameter ${row.name}`, type: 'parameter ACL', identity: row.name }
+    },
+  ],
   [CLASS.conversion, fromData('pg_conversion', 'conversion', 'conversion', 'conname', 'connamespace')],
   [
     CLASS.userMapping,

@@ -8,7 +8,6 @@ import { sqlError } from '../../types/error.ts'
 import { type FunctionBody, type FunctionTable, set } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
-import { dataTable, fields } from '../builtin/tsv.ts'
 import type { ColumnRow } from '../catalog.ts'
 import { NAMED, type NamedKind, namedIn } from '../descriptors/named-objects.ts'
 import { nameLookup } from '../lookup.ts'
@@ -22,7 +21,16 @@ import {
   printAclItem,
 } from '../privileges/acl.ts'
 import { grantableColumn, grantableColumns } from '../privileges/column-grants.ts'
-import { allows, columnAllows, isSuperuser, memberships, type Securable, securable } from '../privileges/privileges.ts'
+import {
+  allows,
+  columnAllows,
+  isSuperuser,
+  memberships,
+  type Securable,
+  securable,
+  securableParameter,
+} from '../privileges/privileges.ts'
+import { builtinNamed } from '../privileges/system-grants.ts'
 import { aclItemText } from '../system-tables/virtual-source.ts'
 import { type CatalogCallContext, contextOf, fromCatalog } from './call-context.ts'
 
@@ -60,15 +68,6 @@ interface PrivilegeKind {
   readonly find: (c: CatalogCallContext, name: string) => Oid
 }
 
-const inData =
-  (table: string, what: string) =>
-  (_: CatalogCallContext, name: string): Oid => {
-    const line = dataTable(table)
-      .lines.map(fields)
-      .find((row) => row[1] === name)
-    if (line === undefined) throw sqlError('42704', `${what} "${name}" does not exist`)
-    return oid(Number(line[0]))
-  }
 const byName =
   (kind: NamedKind) =>
   (c: CatalogCallContext, name: string): Oid => {
@@ -97,8 +96,8 @@ const KINDS: Readonly<Record<string, PrivilegeKind>> = {
   },
   function: { object: 'function', letters: 'X', find: (c, name) => nameLookup(c).findFunction(name, true) },
   type: { object: 'type', letters: 'U', find: (c, name) => nameLookup(c).findType(name) },
-  language: { object: 'language', letters: 'U', find: inData('pg_language', 'language') },
-  tablespace: { object: 'tablespace', letters: 'C', find: inData('pg_tablespace', 'tablespace') },
+  language: { object: 'language', letters: 'U', find: (_, name) => builtinNamed('language', name) },
+  tablespace: { object: 'tablespace', letters: 'C', find: (_, name) => builtinNamed('tablespace', name) },
   foreign_data_wrapper: { object: 'foreign-data-wrapper', letters: 'U', find: byName('foreign-data-wrapper') },
   server: { object: 'foreign-server', letters: 'U', find: byName('foreign-server') },
 }
@@ -111,7 +110,7 @@ function mayUse(c: CatalogCallContext, role: Oid, object: Securable, asked: read
 function hasPrivilege(c: CatalogCallContext, kind: PrivilegeKind, role: Oid, object: Oid, privilege: string): Value {
   const asked = privilegesOf(privilege, kind.letters)
   const target = securable(c.catalog, kind.object, object)
-  if (target === undefined) return kind.object === 'language' || kind.object === 'tablespace' ? true : null
+  if (target === undefined) return null
   if (kind.object === 'sequence' && c.catalog.relation(object)?.kind !== 'S') {
     throw sqlError('42809', `"${c.catalog.relation(object)?.name}" is not a sequence`)
   }
@@ -121,6 +120,9 @@ function hasPrivilege(c: CatalogCallContext, kind: PrivilegeKind, role: Oid, obj
   }
   return mayUse(c, role, target, asked)
 }
+
+const onParameter = (c: CatalogCallContext, role: Oid, name: string, privilege: string): boolean =>
+  mayUse(c, role, securableParameter(c.catalog, name), privilegesOf(privilege, 'sA'))
 
 function objectFunctions(): Record<string, FunctionBody> {
   const out: Record<string, FunctionBody> = {}
@@ -292,9 +294,13 @@ export const PRIVILEGE_FUNCTIONS: FunctionTable = {
   ...columnFunctions(),
   ...roleFunctions(),
   /** Settings have no acls here: only superusers may change those that users may not. */
-  has_parameter_privilege_name: fromCatalog((c) => isSuperuser(c.catalog, c.userOid)),
-  has_parameter_privilege_name_name: fromCatalog((c, role: string) => isSuperuser(c.catalog, roleNamed(c, role))),
-  has_parameter_privilege_id_name: fromCatalog((c, role: number) => isSuperuser(c.catalog, oid(role))),
+  has_parameter_privilege_name: fromCatalog((c, name: string, p: string) => onParameter(c, c.userOid, name, p)),
+  has_parameter_privilege_name_name: fromCatalog((c, role: string, name: string, p: string) =>
+    onParameter(c, roleNamed(c, role), name, p),
+  ),
+  has_parameter_privilege_id_name: fromCatalog((c, role: number, name: string, p: string) =>
+    onParameter(c, oid(role), name, p),
+  ),
   aclexplode: set((call) => (acl: ArrayValue) => {
     const c = contextOf(call)
     const rows: RecordValue[] = []

@@ -84,6 +84,10 @@ export function parseAclItem(text: string): AclItem {
   }
 }
 
+/** Grantees and grantors. */
+export const rolesIn = (acl: readonly string[] = []): Oid[] =>
+  acl.map(parseAclItem).flatMap(({ grantee, grantor }) => [grantee, grantor])
+
 export function printAclItem(
   item: AclItem,
   name: (role: Oid) => string = (role) => (role === 0 ? '' : String(role)),

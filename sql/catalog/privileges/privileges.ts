@@ -5,8 +5,10 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog.ts'
+import { LANGUAGE } from '../languages.ts'
 import { isTemporarySchema } from '../names.ts'
 import { type AclObject, aclAllows, defaultAcl } from './acl.ts'
+import { grantsOn, grantsOnParameter, SYSTEM_OWNER } from './system-grants.ts'
 
 const PG_CATALOG = oid(11)
 const READ_ALL_DATA = oid(6181)
@@ -85,7 +87,7 @@ function rowOf(
     }
     case 'language':
     case 'tablespace':
-      return { owner: oid(10) }
+      return { ...grantsOn(catalog, kind, object), owner: SYSTEM_OWNER }
     case 'foreign-data-wrapper':
     case 'foreign-server':
       return catalog.own(kind, object)
@@ -109,6 +111,22 @@ export function allows(catalog: Catalog, role: Oid, object: Securable, letter: s
     if ((letter === 'a' || letter === 'w' || letter === 'd') && roles.has(WRITE_ALL_DATA)) return true
   }
   return object.kind === 'namespace' && letter === 'U' && (roles.has(READ_ALL_DATA) || roles.has(WRITE_ALL_DATA))
+}
+
+export const securableParameter = (catalog: Catalog, name: string): Securable => ({
+  kind: 'parameter',
+  owner: SYSTEM_OWNER,
+  acl: grantsOnParameter(catalog, name)?.acl ?? [],
+})
+
+/** Whether the role may set a parameter ('s') or ALTER SYSTEM it ('A') as a superuser may. */
+export const maySet = (catalog: Catalog, role: Oid, name: string, letter: 's' | 'A' = 's'): boolean =>
+  isSuperuser(catalog, role) ||
+  (grantsOnParameter(catalog, name) !== undefined && allows(catalog, role, securableParameter(catalog, name), letter))
+
+export function requireLanguage(catalog: Catalog, role: Oid, name: keyof typeof LANGUAGE): void {
+  if (!allows(catalog, role, securable(catalog, 'language', LANGUAGE[name])!, 'U'))
+    throw sqlError('42501', `permission denied for language ${name}`)
 }
 
 /** USAGE, which nobody needs for pg_catalog or a temporary schema. */

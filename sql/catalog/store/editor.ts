@@ -27,7 +27,7 @@ import type {
 import { CLASS_OF, isShared, isSharedClass } from '../classes.ts'
 import { refuseOfForeign } from '../descriptors/foreign.ts'
 import { decodeDescriptor, encodeDescriptor } from './codec.ts'
-import { commentName, nextVersion, type Objects, qualified, type RowOf } from './objects.ts'
+import { commentName, NAME, nextVersion, type Objects, qualified, type RowOf } from './objects.ts'
 import { type CatalogOrigin, CatalogView } from './view.ts'
 
 export interface Change {
@@ -67,6 +67,16 @@ const UNIQUE: Partial<Record<DescriptorKind, { readonly index: string; readonly 
   'search-dictionary': { index: 'pg_ts_dict_dictname_index', key: '(dictname, dictnamespace)' },
   extension: { index: 'pg_extension_name_index', key: '(extname)' },
   collation: { index: 'pg_collation_name_enc_nsp_index', key: '(collname, collencoding, collnamespace)' },
+}
+
+/** These are unique too, by more than a name. Who comes second begins anew, and so replaces or amends what the first has made. */
+const IDENTITY: { readonly [K in DescriptorKind]?: (row: RowOf[K]) => string } = {
+  function: ({ namespace, argTypes }) => `${namespace} ${argTypes}`,
+  operator: ({ namespace, left, right }) => `${namespace} ${left} ${right}`,
+  cast: () => '',
+  comment: () => '',
+  'default-acl': () => '',
+  'user-mapping': () => '',
 }
 
 /** Another transaction is changing the same object, or has changed it since the statement looked at it. */
@@ -246,6 +256,7 @@ export class Editor extends CatalogView implements CatalogEditor {
       this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'share', policy))
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
+    if (row !== undefined) this.#claimIdentity(kind, row, shared)
     this.#requireAsSeen(kind, oid, shared, lock)
     if (row !== undefined) this.#checkName(kind, row, shared)
     if (row === undefined) this.#txn.remove(key)
@@ -253,6 +264,21 @@ export class Editor extends CatalogView implements CatalogEditor {
     const change: Change = { kind, oid, row, shared, old: undefined }
     this.#apply(change)
     this.#changes.push(change)
+  }
+
+  #claimIdentity<K extends DescriptorKind>(kind: K, row: RowOf[K], shared: boolean): void {
+    const rest = IDENTITY[kind]
+    if (rest === undefined) return
+    const name = NAME[kind](row)
+    const holders = (from: { readonly local: Objects; readonly shared: Objects }): Oid[] =>
+      this.#objects(shared, from)
+        .named(kind, name)
+        .flatMap((other) => (rest(other) === rest(row) ? other.oid : []))
+    const target = `name ${shared ? 0 : this.databaseOid} ${kind} ${name} ${rest(row)}`
+    const lock = (policy: WaitPolicy) => this.#txn.lockTarget(target, 'exclusive', policy)
+    this.#granted(lock)
+    if (`${holders(this.#committed)}` !== `${holders(this.#base.newest(this.databaseOid))}`)
+      throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
   }
 
   #requireAsSeen(

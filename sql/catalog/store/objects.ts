@@ -24,6 +24,7 @@ import type {
   TypeRow,
 } from '../catalog.ts'
 import type { ServerRow, UserMappingRow, WrapperRow } from '../descriptors/foreign.ts'
+import type { SystemGrants } from '../privileges/system-grants.ts'
 import type { ConfigurationRow, DictionaryRow } from '../types/text-search.ts'
 import { LayeredMap, type MapState } from './layered-map.ts'
 
@@ -48,10 +49,12 @@ export interface RowOf {
   'foreign-data-wrapper': WrapperRow
   'foreign-server': ServerRow
   'user-mapping': UserMappingRow
+  'system-grants': SystemGrants
+  'shared-grants': SystemGrants
 }
 
 /** How a descriptor is found other than by oid. */
-const NAME: { readonly [K in DescriptorKind]: (row: RowOf[K]) => string } = {
+export const NAME: { readonly [K in DescriptorKind]: (row: RowOf[K]) => string } = {
   namespace: (row) => row.name,
   relation: (row) => qualified(row.namespace, row.name),
   type: (row) => qualified(row.namespace, row.name),
@@ -72,6 +75,8 @@ const NAME: { readonly [K in DescriptorKind]: (row: RowOf[K]) => string } = {
   'search-configuration': (row) => qualified(row.namespace, row.name),
   'search-dictionary': (row) => qualified(row.namespace, row.name),
   'default-acl': (row) => `${row.role} ${row.namespace} ${row.objects}`,
+  'system-grants': (row) => row.name,
+  'shared-grants': (row) => row.name,
 }
 export const DESCRIPTOR_KINDS = Object.keys(NAME) as readonly DescriptorKind[]
 

@@ -32,6 +32,7 @@ import type {
   VirtualLookup,
 } from '../catalog.ts'
 import { ExtensionHomes, extensionOf, type HomedKind, type HomedRow } from '../extensions/extension-home.ts'
+import { type SystemGrants, withGrants } from '../privileges/system-grants.ts'
 import { virtualRows, virtualSize } from '../system-tables/virtual.ts'
 import { behaviourOf } from '../types/behaviours.ts'
 import type { MapState } from './layered-map.ts'
@@ -161,16 +162,30 @@ export class CatalogView implements Catalog {
   }
 
   relation(wanted: Oid): RelationRow | undefined {
-    const row = this.local.get('relation', wanted) ?? this.#seen('relation', builtin.relations.byOid(wanted))
+    const row =
+      this.local.get('relation', wanted) ?? this.#granted(this.#seen('relation', builtin.relations.byOid(wanted)))
     if (this.#unread === undefined || row?.index === undefined || !this.#unread.has(row.storageId)) return row
     return { ...row, index: { ...row.index, unread: true } }
   }
   relationByName(namespace: Oid, name: string): RelationRow | undefined {
     const own = this.local.named('relation', qualified(namespace, name))[0]
-    return own ?? this.#allSeen('relation', builtin.relations.byName(name)).find((row) => row.namespace === namespace)
+    return (
+      own ??
+      this.#granted(
+        this.#allSeen('relation', builtin.relations.byName(name)).find((row) => row.namespace === namespace),
+      )
+    )
   }
   relations(): Iterable<RelationRow> {
-    return this.#both('relation', this.#eachSeen('relation', builtin.relations.all()))
+    const grants = new Map(Array.from(this.local.all('system-grants'), (row) => [row.oid, row]))
+    const seen = this.#eachSeen('relation', builtin.relations.all())
+    return this.#both(
+      'relation',
+      grants.size === 0 ? seen : Array.from(seen, (row) => withGrants(row, grants.get(row.oid))),
+    )
+  }
+  #granted(row: RelationRow | undefined): RelationRow | undefined {
+    return row && withGrants(row, this.local.get('system-grants', row.oid))
   }
   get hasRowSecurity(): boolean {
     return this.local.securedTables > 0
@@ -344,6 +359,9 @@ export class CatalogView implements Catalog {
   }
   roles(): Iterable<RoleRow> {
     return this.shared.all('role')
+  }
+  sharedGrants(): Iterable<SystemGrants> {
+    return this.shared.all('shared-grants')
   }
   database(wanted: Oid): DatabaseRow | undefined {
     return this.shared.get('database', wanted)

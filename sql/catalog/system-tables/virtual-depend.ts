@@ -12,7 +12,9 @@ import { keyTriggersOf } from '../descriptors/key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../descriptors/named-objects.ts'
 import { isMember, membersOf } from '../extensions/extension-home.ts'
 import { isReferencedPart } from '../partitions/partitions.ts'
+import { rolesIn } from '../privileges/acl.ts'
 import { grantableColumns } from '../privileges/column-grants.ts'
+import { allSystemGrants, descriptorKindOf } from '../privileges/system-grants.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
 import type { NamedLookup, RowRecord, RowSource } from './virtual-source.ts'
@@ -502,6 +504,13 @@ function* sharedRows(view: CatalogView): Iterable<RowRecord> {
             yield { ...base, objsubid: column.number, refobjid: grantee, deptype: 'a' }
       }
     }
+  }
+  for (const row of allSystemGrants(view)) {
+    const dbid = descriptorKindOf(row) === 'shared-grants' ? 0 : view.databaseOid
+    const base = { dbid, classid: CLASS[row.on], objid: row.oid, refclassid: CLASS.role, deptype: 'a' }
+    for (const { number, acl } of [{ number: 0, acl: row.acl }, ...(row.columns ?? [])])
+      for (const role of new Set(rolesIn(acl)))
+        if (role >= FIRST_USER_OID) yield { ...base, objsubid: number, refobjid: role }
   }
   for (const row of view.ownAll('default-acl')) {
     const base = { dbid: view.databaseOid, classid: CLASS.defaultAcl, objid: row.oid, objsubid: 0 }

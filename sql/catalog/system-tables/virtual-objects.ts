@@ -424,6 +424,10 @@ export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
   pg_description: descriptionRows,
   pg_shdescription: sharedDescriptionRows,
   pg_extension: extensionRows,
+  *pg_parameter_acl(view) {
+    for (const { oid, on, name, acl } of view.sharedGrants())
+      if (on === 'parameter') yield { oid, parname: name, paracl: aclValue(view, acl) }
+  },
   *pg_ts_config(view) {
     for (const { oid, name, namespace, owner } of view.ownAll('search-configuration'))
       yield { oid, cfgname: name, cfgnamespace: namespace, cfgowner: owner, cfgparser: DEFAULT_PARSER }

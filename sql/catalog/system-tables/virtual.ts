@@ -10,9 +10,10 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { quotesAll } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
 import { dataTable, decodeRow } from '../builtin/tsv.ts'
-import type { DescriptorKind, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
+import type { DescriptorKind, FunctionRow, RelationRow, VirtualContext, VirtualLookup } from '../catalog.ts'
 import { LargeDerived } from '../derived.ts'
 import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
+import { allSystemGrants, type SystemGrants } from '../privileges/system-grants.ts'
 import type { CatalogView } from '../store/view.ts'
 import { keptRows } from './kept-rows.ts'
 import { DEPENDENCY_ROWS, DEPENDENT_KINDS } from './virtual-depend.ts'
@@ -28,11 +29,26 @@ const DESCRIPTOR_ROWS: Readonly<Record<string, RowSource>> = { ...RELATION_ROWS,
 const REPLACED: Readonly<
   Record<string, { readonly kind: DescriptorKind; readonly owner?: string; readonly acl?: string }>
 > = {
-  pg_class: { kind: 'relation', owner: 'relowner', acl: 'relacl' },
   pg_type: { kind: 'type', owner: 'typowner', acl: 'typacl' },
   pg_proc: { kind: 'function', owner: 'proowner', acl: 'proacl' },
   pg_namespace: { kind: 'namespace', owner: 'nspowner', acl: 'nspacl' },
   pg_operator: { kind: 'operator', owner: 'oprowner' },
+}
+
+/** What ALTER FUNCTION changes of a built-in one. */
+const PROMISES = [
+  ['provolatile', 'volatility'],
+  ['proparallel', 'parallel'],
+  ['proleakproof', 'leakproof'],
+  ['procost', 'cost'],
+  ['prorows', 'rows'],
+] as const
+
+/** Those whose rows have only their privileges stored. */
+const GRANTED: Readonly<Record<string, readonly [on: SystemGrants['on'], column: string]>> = {
+  pg_class: ['relation', 'relacl'],
+  pg_language: ['language', 'lanacl'],
+  pg_tablespace: ['tablespace', 'spcacl'],
 }
 
 /** Tables of which every row is a descriptor: the data file only says what a new store begins with. */
@@ -257,6 +273,7 @@ function* ownBuiltinRows(view: CatalogView, name: string, lookup: VirtualLookup 
   const rows = seenRows(view, name, lookup)
   const replaced = REPLACED[name]
   if (name === 'pg_attribute') return yield* builtinAttributes(view, rows)
+  if (GRANTED[name] !== undefined) return yield* granted(view, name, rows)
   if (name === 'pg_description' && view.ownCount('comment') > 0) return yield* uncommented(view, rows)
   const kind = SUPERSEDED[name]
   if (kind !== undefined) return yield* [...rows].filter((row) => view.own(kind, oid(row[0] as number)) === undefined)
@@ -271,6 +288,8 @@ function* ownBuiltinRows(view: CatalogView, name: string, lookup: VirtualLookup 
     const copy = [...row]
     if (replaced.owner !== undefined) copy[columns.indexOf(replaced.owner)] = own.owner
     if (replaced.acl !== undefined) copy[columns.indexOf(replaced.acl)] = aclValue(view, own.acl)
+    if (replaced.kind === 'function')
+      for (const [column, field] of PROMISES) copy[columns.indexOf(column)] = (own as FunctionRow)[field]
     yield copy
   }
 }
@@ -280,20 +299,26 @@ function* uncommented(view: CatalogView, rows: Iterable<Row>): Iterable<Row> {
   for (const row of rows) if (view.ownComment(row[1] as Oid, row[0] as Oid, row[2] as number) === undefined) yield row
 }
 
+function* granted(view: CatalogView, name: string, rows: Iterable<Row>): Iterable<Row> {
+  const [on, column] = GRANTED[name]!
+  const grants = allSystemGrants(view)
+  if (grants.length === 0) return yield* rows
+  const at = dataTable(name).columns.indexOf(column)
+  for (const row of rows) {
+    const found = grants.find((each) => each.oid === row[0] && each.on === on)
+    yield found === undefined ? row : row.with(at, aclValue(view, found.acl))
+  }
+}
+
 /** Privileges on the columns of a system table. */
 function* builtinAttributes(view: CatalogView, rows: Iterable<Row>): Iterable<Row> {
-  if (view.ownCount('relation') === 0) return yield* rows
+  if (view.ownCount('system-grants') === 0) return yield* rows
   const columns = dataTable('pg_attribute').columns
   const [number, acl] = [columns.indexOf('attnum'), columns.indexOf('attacl')]
   for (const row of rows) {
-    const own = view.own('relation', oid(row[0] as number))
-    const column = own?.columns[(row[number] as number) - 1]
-    if (column === undefined) {
-      yield row
-      continue
-    }
-    const copy = [...row]
-    copy[acl] = aclValue(view, column.acl)
-    yield copy
+    const grants = view.own('system-grants', oid(row[0] as number))?.columns
+    yield grants === undefined
+      ? row
+      : row.with(acl, aclValue(view, grants.find((each) => each.number === row[number])?.acl))
   }
 }

@@ -121,7 +121,7 @@ function lockOf({ session }: Ddl, { classOid, object }: ObjectAddress, mode: Tab
   return (policy: WaitPolicy) => session.transaction.ensure().lockTarget(target, mode, policy)
 }
 
-async function waitFor({ session }: Ddl, lock: ReturnType<typeof lockOf>): Promise<void> {
+export async function waitFor({ session }: Ddl, lock: ReturnType<typeof lockOf>): Promise<void> {
   const granted = lock('wait')
   if (granted instanceof Promise) await session.waits.interruptible(granted, 'Lock')
 }

@@ -1,8 +1,7 @@
-/** GRANT and REVOKE of privileges on tables, columns, sequences, schemas, databases, types and functions. */
+/** GRANT and REVOKE of privileges on anything that has them (grant-targets.ts). */
 
 import type { GrantStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import type { ColumnRow, DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import {
   ACL_RIGHTS,
   type AclObject,
@@ -13,42 +12,13 @@ import {
   parseAclItem,
   revokeAcl,
 } from '../../catalog/privileges/acl.ts'
-import { grantableColumn, grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
+import { grantableColumn, grantableColumns } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
-import { notSupported, sqlError } from '../../types/error.ts'
-import {
-  current,
-  type Ddl,
-  defineDdl,
-  lockObject,
-  lookUpRelation,
-  noRelation,
-  requireSchema,
-  roleFrom,
-  roleOf,
-  stringNode,
-  warning,
-} from '../context.ts'
-import { changeLargeObject, lockLargeObject, objectNumber, requireLargeObject } from '../large-objects.ts'
-import { requireNamed } from '../named-objects.ts'
-import { requireCallable } from '../routines/routine-names.ts'
-import { requireType } from '../types/type-statements.ts'
+import { sqlError } from '../../types/error.ts'
+import { current, type Ddl, defineDdl, lockObject, roleFrom, roleOf, stringNode, warning } from '../context.ts'
+import { lockLargeObject, objectNumber } from '../large-objects.ts'
 import { alterDefaultPrivileges } from './default-privileges.ts'
-import { requireDatabase } from './roles.ts'
-
-/** Something with an acl: how to read and write it. */
-interface Securable {
-  readonly oid: Oid
-  readonly kind: AclObject
-  readonly name: string
-  /** For messages: 'table', 'schema' … */
-  readonly word: string
-  /** For messages, where the name alone is not it. */
-  readonly shown?: string
-  readonly owner: Oid
-  readonly acl: readonly string[] | undefined
-  put(acl: readonly string[] | undefined): void
-}
+import { columnTarget, type Securable, targetsOf, WORDS } from './grant-targets.ts'
 
 const LETTERS: Readonly<Record<string, string>> = Object.fromEntries(
   Object.entries(PRIVILEGE_NAMES).flatMap(([letter, name]) => [
@@ -57,20 +27,6 @@ const LETTERS: Readonly<Record<string, string>> = Object.fromEntries(
   ]),
 )
 const OF_TABLES_ONLY: ReadonlySet<string> = new Set(['insert', 'delete', 'truncate', 'references', 'trigger'])
-const PLURAL: Partial<Record<AclObject, string>> = {
-  relation: 'table',
-  sequence: 'sequence',
-  database: 'database',
-  function: 'function',
-  namespace: 'schema',
-  type: 'type',
-  column: 'column',
-  language: 'language',
-  largeobject: 'large object',
-  'foreign-data-wrapper': 'foreign-data wrapper',
-  'foreign-server': 'foreign server',
-}
-
 export function registerGrants(): void {
   defineDdl(
     'GrantStmt',
@@ -89,7 +45,9 @@ export function registerGrants(): void {
 
 /** Whoever changes privileges of the same things is waited for. */
 async function lockTargets(ddl: Ddl, node: GrantStmt): Promise<void> {
-  const names = targetsOf(ddl, node).map((target) => `privileges ${target.kind} ${target.oid}`)
+  const names = targetsOf(ddl, node).map(
+    (target) => `privileges ${target.kind} ${target.kind === 'parameter' ? target.name : target.oid}`,
+  )
   for (const name of [...new Set(names)].sort()) await lockObject(ddl, name, 'exclusive')
   if (node.objtype === 'OBJECT_LARGEOBJECT')
     for (const each of node.objects ?? []) await lockLargeObject(ddl, objectNumber(each))
@@ -150,7 +108,7 @@ function letterOf(name: string, kind: AclObject): string {
   const allowed = ACL_RIGHTS[kind].all
   // GRANT ... ON TABLE takes a sequence too, and then its rights.
   if (!allowed.includes(letter))
-    throw sqlError('0LP01', `invalid privilege type ${PRIVILEGE_NAMES[letter]} for ${PLURAL[kind] ?? kind}`)
+    throw sqlError('0LP01', `invalid privilege type ${PRIVILEGE_NAMES[letter]} for ${WORDS[kind] ?? kind}`)
   return letter
 }
 
@@ -174,22 +132,6 @@ function columns(
   }
 }
 
-const columnTarget = (ddl: Ddl, table: RelationRow, column: ColumnRow): Securable => ({
-  oid: table.oid,
-  kind: 'column',
-  name: table.name,
-  word: 'column',
-  shown: `"${column.name}" of relation "${table.name}"`,
-  owner: table.owner,
-  acl: column.acl ?? [],
-  put(acl) {
-    const granted = withColumnGrants(current(ddl, table.oid), (each) =>
-      each.number === column.number ? acl : each.acl,
-    )
-    ddl.editor.put('relation', granted)
-  },
-})
-
 function change(
   ddl: Ddl,
   node: GrantStmt,
@@ -200,11 +142,12 @@ function change(
   whole?: Securable,
 ): void {
   let acl = target.acl ?? defaultAcl(target.kind, target.owner)
-  const { grantor, options } = selectGrantor(ddl, target, acl, whole)
+  const { grantor, options } = selectGrantor(ddl, target, acl, letters, whole)
   const usable = [...letters].filter((letter) => options.includes(letter)).join('')
   if (options === '') {
     const roles = memberships(ddl.editor, roleOf(ddl), true)
-    if (![...ACL_RIGHTS[target.kind].all].some((letter) => aclAllows(acl, roles, letter)))
+    const held = [...acl, ...(whole?.acl ?? [])]
+    if (![...ACL_RIGHTS[target.kind].all].some((letter) => aclAllows(held, roles, letter)))
       throw sqlError('42501', `permission denied for ${target.word} ${target.shown ?? target.name}`)
   }
   if (usable.length < letters.length && (usable === '' || !all)) {
@@ -264,11 +207,12 @@ function revoke(
   return out
 }
 
-/** PostgreSQL's select_best_grantor: the owner's rights for who has them, else the role that may grant most. */
+/** PostgreSQL's select_best_grantor: the owner's rights for who has them, else the role that may grant most of what is wanted. */
 function selectGrantor(
   ddl: Ddl,
   target: Securable,
   acl: readonly string[],
+  wanted: string,
   whole: Securable | undefined,
 ): { readonly grantor: Oid; readonly options: string } {
   const { editor } = ddl
@@ -279,128 +223,10 @@ function selectGrantor(
   let best = { grantor: me, options: '' }
   const lists = whole === undefined ? [acl] : [acl, whole.acl ?? defaultAcl(whole.kind, whole.owner)]
   for (const role of roles) {
-    const options = [...all]
+    const options = [...wanted]
       .filter((letter) => lists.some((list) => aclAllows(list, new Set([role]), letter, true)))
       .join('')
     if (options.length > best.options.length) best = { grantor: role, options }
   }
   return best
 }
-
-// ── Targets ────────────────────────────────────────────────────────────────────────────────────────────────────
-
-function targetsOf(ddl: Ddl, node: GrantStmt): (Securable & { relation?: Oid })[] {
-  const { editor } = ddl
-  const type = node.objtype!
-  if (node.targtype === 'ACL_TARGET_ALL_IN_SCHEMA') {
-    const namespaces = (node.objects ?? []).map((each) => requireSchema(ddl, stringNode(each)!))
-    return namespaces.flatMap((namespace) => {
-      if (type === 'OBJECT_FUNCTION' || type === 'OBJECT_PROCEDURE' || type === 'OBJECT_ROUTINE')
-        return [...editor.ownAll('function')]
-          .filter((row) => row.namespace === namespace.oid)
-          .filter((row) => type === 'OBJECT_ROUTINE' || (row.kind === 'p') === (type === 'OBJECT_PROCEDURE'))
-          .map((row) => functionTarget(ddl, row))
-      const kinds = type === 'OBJECT_SEQUENCE' ? ['S'] : ['r', 'v', 'm', 'p']
-      return [...editor.ownAll('relation')]
-        .filter((row) => row.namespace === namespace.oid && kinds.includes(row.kind))
-        .map((row) => relationTarget(ddl, row))
-    })
-  }
-  if (node.targtype === 'ACL_TARGET_DEFAULTS') throw notSupported('ALTER DEFAULT PRIVILEGES')
-  return (node.objects ?? []).map((each) => {
-    switch (type) {
-      case 'OBJECT_FDW':
-      case 'OBJECT_FOREIGN_SERVER': {
-        const kind = type === 'OBJECT_FDW' ? 'foreign-data-wrapper' : 'foreign-server'
-        const { acl, ...row } = requireNamed(ddl, kind, [each])
-        return {
-          ...row,
-          kind,
-          word: PLURAL[kind]!,
-          acl,
-          put: (next) => editor.put(kind, { ...row, ...(next && { acl: next }) }),
-        }
-      }
-      case 'OBJECT_TABLE':
-      case 'OBJECT_SEQUENCE': {
-        if (!('RangeVar' in each)) throw notSupported('this GRANT')
-        const row = lookUpRelation(ddl, each.RangeVar)
-        if (row === undefined) throw noRelation(ddl, each.RangeVar)
-        if (row.kind === 'i') throw sqlError('42809', `"${row.name}" is an index`)
-        if (row.kind === 'c') throw sqlError('42809', `"${row.name}" is a composite type`)
-        if (type === 'OBJECT_SEQUENCE' && row.kind !== 'S') throw sqlError('42809', `"${row.name}" is not a sequence`)
-        return relationTarget(ddl, row)
-      }
-      case 'OBJECT_SCHEMA':
-        return namespaceTarget(ddl, requireSchema(ddl, stringNode(each)!))
-      case 'OBJECT_DATABASE':
-        return databaseTarget(ddl, requireDatabase(ddl, stringNode(each)!))
-      case 'OBJECT_LARGEOBJECT':
-        return largeObjectTarget(ddl, objectNumber(each))
-      case 'OBJECT_TYPE':
-      case 'OBJECT_DOMAIN':
-        return typeTarget(ddl, requireType(ddl, 'List' in each ? each.List.items : []))
-      case 'OBJECT_FUNCTION':
-      case 'OBJECT_PROCEDURE':
-      case 'OBJECT_ROUTINE': {
-        if (!('ObjectWithArgs' in each)) throw notSupported('this GRANT')
-        return functionTarget(ddl, requireCallable(ddl, type, each.ObjectWithArgs))
-      }
-      default:
-        throw notSupported(`GRANT ON ${type.replace('OBJECT_', '').replaceAll('_', ' ')}`)
-    }
-  })
-}
-
-function relationTarget(ddl: Ddl, row: RelationRow): Securable & { relation: Oid } {
-  if (row.oid < 16384) throw notSupported('GRANT on system catalogs')
-  return {
-    oid: row.oid,
-    kind: row.kind === 'S' ? 'sequence' : 'relation',
-    name: row.name,
-    word: { S: 'sequence', v: 'view' }[row.kind as string] ?? 'table',
-    owner: row.owner,
-    acl: row.acl,
-    relation: row.oid,
-    put(acl) {
-      const { acl: _, ...rest } = current(ddl, row.oid)
-      ddl.editor.put('relation', acl === undefined ? rest : { ...rest, acl })
-    },
-  }
-}
-
-function largeObjectTarget(ddl: Ddl, number: number): Securable {
-  const { owner, acl } = requireLargeObject(ddl, number, true)
-  return {
-    oid: oid(number),
-    kind: 'largeobject',
-    name: String(number),
-    word: 'large object',
-    owner,
-    acl,
-    put(changed) {
-      const { acl: _, ...rest } = requireLargeObject(ddl, number, true)
-      changeLargeObject(ddl, number, changed === undefined ? rest : { ...rest, acl: changed })
-    },
-  }
-}
-
-type Kinds = { namespace: NamespaceRow; database: DatabaseRow; type: TypeRow; function: FunctionRow }
-const simple =
-  <K extends keyof Kinds>(kind: K, word: string) =>
-  (ddl: Ddl, row: Kinds[K]): Securable => ({
-    oid: row.oid,
-    kind,
-    name: row.name,
-    word,
-    owner: row.owner,
-    acl: row.acl,
-    put(acl) {
-      const { acl: _, ...rest } = row
-      ddl.editor.put(kind, { ...rest, ...(acl === undefined ? {} : { acl }) } as Kinds[K])
-    },
-  })
-const namespaceTarget = simple('namespace', 'schema')
-const databaseTarget = simple('database', 'database')
-const typeTarget = simple('type', 'type')
-const functionTarget = simple('function', 'function')

@@ -10,6 +10,7 @@ import { NAMED_KINDS, type NamedKind } from '../../catalog/descriptors/named-obj
 import { parseAclItem } from '../../catalog/privileges/acl.ts'
 import { grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
+import { allSystemGrants } from '../../catalog/privileges/system-grants.ts'
 import type { RowOf } from '../../catalog/store/objects.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, defineDdl, lockRelation, roleFrom, roleOf, update } from '../context.ts'
@@ -20,6 +21,7 @@ import { giveTo } from '../owner.ts'
 import { changeStatistics } from '../statistics.ts'
 import { changeType } from '../types/types.ts'
 import { forgetDefaults } from './default-acl.ts'
+import { putSystemGrants } from './grant-targets.ts'
 import { ONLY_OWNED, owned } from './owned-rows.ts'
 
 export function registerOwned(): void {
@@ -84,6 +86,8 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
   for (const row of editor.ownAll('function')) if (row.owner === role) add(CLASS.function, row.oid)
   for (const kind of [...ONLY_OWNED, ...NAMED_KINDS] as const)
     for (const row of editor.ownAll(kind)) if (row.owner === role) add(CLASS_OF[kind], row.oid)
+  for (const { statisticsObjects = [] } of editor.ownAll('relation'))
+    for (const row of statisticsObjects) if (row.owner === role) add(CLASS.statisticsObject, row.oid)
   for (const row of editor.ownAll('user-mapping')) if (row.role === role) add(CLASS.userMapping, row.oid)
   return found
 }
@@ -160,6 +164,11 @@ function revokeAll(ddl: Ddl, role: Oid): void {
   put('function', editor.ownAll('function'))
   put('namespace', editor.ownAll('namespace'))
   for (const kind of NAMED_KINDS) put(kind, editor.ownAll(kind))
+  for (const row of allSystemGrants(editor)) {
+    const { columns = [] } = row
+    if ([row, ...columns].some((each) => without(each) !== each))
+      putSystemGrants(ddl, { ...without(row), columns: columns.map(without).filter(({ acl }) => acl.length > 0) })
+  }
   forgetDefaults(editor, role)
   put('database', editor.databases())
 }

@@ -2,20 +2,17 @@
 
 import type { Node, VariableSetStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { objects } from '../../access/large-objects.ts'
 import type { RoleRow } from '../../catalog/catalog.ts'
-import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
-import { NAMED_KINDS } from '../../catalog/descriptors/named-objects.ts'
-import { grantableColumns } from '../../catalog/privileges/column-grants.ts'
-import { memberships } from '../../catalog/privileges/privileges.ts'
+import { maySet, memberships } from '../../catalog/privileges/privileges.ts'
 import type { Amendment } from '../../catalog/store/editor.ts'
 import { listText } from '../../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../../session/scram-verifier.ts'
 import { settingDefinition } from '../../session/settings/definitions.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { type Ddl, defineDdl, describe, lockName, notice, requireRole, roleFrom, roleOf, warning } from '../context.ts'
-import { ONLY_OWNED } from './owned-rows.ts'
+import { type Ddl, defineDdl, lockName, notice, requireRole, roleFrom, roleOf, warning } from '../context.ts'
+import { lockRoleToDrop } from './role-locks.ts'
+import { roleUses } from './role-uses.ts'
 
 const FLAGS = {
   superuser: 'superuser',
@@ -201,6 +198,7 @@ export function registerRoles(): void {
       if (row.superuser && !self.superuser) throw sqlError('42501', 'must be superuser to drop superusers')
       if (row.oid < 16384)
         throw sqlError('2BP01', `cannot drop role ${row.name} because it is required by the database system`)
+      await lockRoleToDrop(ddl, row.oid)
       const uses = roleUses(ddl, row.oid)
       if (uses.length > 0)
         throw sqlError('2BP01', `role "${row.name}" cannot be dropped because some objects depend on it`, {
@@ -276,7 +274,7 @@ export function changeSettings(
   mayNameAbsent = true,
 ): string[] {
   const isReserved = (name: string): boolean =>
-    !ddl.session.isSuperuser && settingDefinition(name)?.context === 'superuser'
+    !maySet(ddl.editor, roleOf(ddl), name) && settingDefinition(name)?.context === 'superuser'
   if (node.kind === 'VAR_RESET_ALL') return before.filter((each) => isReserved(each.slice(0, each.indexOf('='))))
   const name = node.name!.toLowerCase()
   const others = before.filter((each) => each.slice(0, each.indexOf('=')).toLowerCase() !== name)
@@ -290,11 +288,15 @@ export function changeSettings(
     notice(ddl, `text search configuration "${value}" does not exist`, '42704')
   else {
     const mark = settings.mark()
-    settings.set(name, value, true, ddl.session.isSuperuser)
+    settings.set(name, value, true, maySet(ddl.editor, roleOf(ddl), name))
     settings.undoTo(mark)
   }
-  return [...others, `${settingDefinition(name)?.name ?? node.name}=${value}`]
+  const entry = `${settingDefinition(name)?.name ?? node.name}=${value}`
+  return others.length < before.length
+    ? before.map((each) => (others.includes(each) ? each : entry))
+    : [...before, entry]
 }
+
 function requireAdmin(ddl: Ddl, role: RoleRow): void {
   const self = me(ddl)
   if (self.superuser) return
@@ -344,65 +346,4 @@ function amend({ editor, session }: Ddl, role: Oid, part: string, amendment: Ame
   if (committing.has(editor)) return
   committing.add(editor)
   session.hooks.beforeCommit.push(() => editor.writeAmendments((lock) => session.waits.interruptible(lock, 'Lock')))
-}
-
-/** 'owner of table t', 'privileges for schema s': of this database; for others how many there are. */
-const DEFAULT_WORDS = { r: 'relations', S: 'sequences', f: 'functions', T: 'types', n: 'schemas' } as const
-
-function roleUses(ddl: Ddl, role: Oid): string[] {
-  const out: string[] = []
-  const has = (acl: readonly string[] | undefined): boolean =>
-    (acl ?? []).some((item) => item.startsWith(`${role}=`) || item.endsWith(`/${role}`))
-  for (const row of ddl.editor.databases()) {
-    if (row.owner === role) out.push(`owner of database ${row.name}`)
-    else if (has(row.acl)) out.push(`privileges for database ${row.name}`)
-  }
-  const kinds = [
-    ['namespace', CLASS.namespace],
-    ['relation', CLASS.relation],
-    ['type', CLASS.type],
-    ['function', CLASS.function],
-    ...NAMED_KINDS.map((kind) => [kind, CLASS_OF[kind]] as const),
-  ] as const
-  for (const [kind, classOid] of kinds) {
-    for (const row of ddl.editor.ownAll(kind)) {
-      if (kind === 'relation' && 'index' in row) continue
-      if (kind === 'type' && 'relation' in row && (row.isArray || row.relation !== 0)) continue
-      if (row.owner === role) out.push(`owner of ${describe(ddl, classOid, row.oid)}`)
-      else if (has(row.acl)) out.push(`privileges for ${describe(ddl, classOid, row.oid)}`)
-      if (kind === 'relation' && 'columns' in row) {
-        for (const column of grantableColumns(row))
-          if (has(column.acl)) out.push(`privileges for ${describe(ddl, classOid, row.oid, column.number)}`)
-        for (const policy of row.policies ?? [])
-          if (policy.roles.includes(role))
-            out.push(`target of policy ${policy.name} on ${describe(ddl, classOid, row.oid)}`)
-      }
-    }
-  }
-  for (const kind of ONLY_OWNED)
-    for (const row of ddl.editor.ownAll(kind))
-      if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS_OF[kind], row.oid)}`)
-  for (const row of ddl.editor.ownAll('user-mapping'))
-    if (row.role === role) out.push(`owner of ${describe(ddl, CLASS.userMapping, row.oid)}`)
-  for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid)) {
-    if (row.owner === role) out.push(`owner of large object ${object}`)
-    else if (has(row.acl)) out.push(`privileges for large object ${object}`)
-  }
-  for (const row of ddl.editor.ownAll('default-acl')) {
-    const where = row.namespace === 0 ? '' : ` in schema ${ddl.editor.namespace(row.namespace)?.name}`
-    const what = `default privileges on new ${DEFAULT_WORDS[row.objects]} belonging to role ${ddl.editor.role(row.role)?.name}${where}`
-    if (row.role === role) out.push(`owner of ${what}`)
-    else if (has(row.acl)) out.push(`privileges for ${what}`)
-  }
-  for (const database of ddl.editor.databases()) {
-    if (database.oid === ddl.editor.databaseOid) continue
-    const other = ddl.session.server.catalogs.catalog(database.oid)
-    let count = 0
-    for (const [kind] of kinds) for (const row of other.ownAll(kind)) if (row.owner === role || has(row.acl)) count++
-    for (const kind of ONLY_OWNED) for (const row of other.ownAll(kind)) if (row.owner === role) count++
-    for (const { policies = [] } of other.ownAll('relation'))
-      count += policies.filter(({ roles }) => roles.includes(role)).length
-    if (count > 0) out.push(`${count} object${count === 1 ? '' : 's'} in database ${database.name}`)
-  }
-  return out
 }

@@ -27,10 +27,11 @@ import { bodyStatements, standardBody } from '../../binder/routine-body.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { isPrintable } from '../../catalog/print/routine-text.ts'
-import { mayUseSchema, schemaDenied } from '../../catalog/privileges/privileges.ts'
+import { mayUseSchema, requireLanguage, schemaDenied } from '../../catalog/privileges/privileges.ts'
 import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
+import { tokensOf } from '../../parser/tokens.js'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { checkPlpgsql } from '../../routines/plpgsql/check.ts'
@@ -108,6 +109,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   const options = (node.options ?? []).flatMap((each) => ('DefElem' in each ? [each.DefElem] : []))
   const language = languageOf(options, node.sql_body !== undefined)
   checkLanguage(language)
+  requireLanguage(ddl.editor, ddl.session.userOid, language)
   const namespace = await objectNamespace(ddl, schema)
   const parameters = parametersOf(ddl, node, isProcedure, language)
   for (const type of [...(parameters.allArgTypes ?? parameters.argTypes), parameters.returnType])
@@ -428,21 +430,17 @@ function bodyOf(
   if (as !== undefined) throw sqlError('42P13', 'duplicate function body specified')
   if (argTypes.some((type) => POLYMORPHIC.has(type)))
     throw sqlError('42P13', 'SQL function with unquoted function body cannot have polymorphic arguments')
-  const source = Buffer.from(ddl.statement.source)
-  const place = firstLocation(node.sql_body)
   const isReturn = 'ReturnStmt' in node.sql_body
-  const word = isReturn ? /\breturn\b\s*/gi : /\bbegin\s+atomic\b/gi
-  const head = source.toString('utf8', 0, place ?? source.length)
-  const last = [...head.matchAll(word)].at(-1)
+  const { text, source } = ddl.statement
+  const from = source.indexOf(text)
+  const place = firstLocation(node.sql_body)
+  const head = place === undefined ? text : text.slice(0, Buffer.from(source).toString('utf8', 0, place).length - from)
+  const last = [...tokensOf(head)].findLast(
+    (token) => token.kind === 'word' && token.text.toLowerCase() === (isReturn ? 'return' : 'atomic'),
+  )
   if (last === undefined) throw notSupported('this function body')
-  const end = endOf(ddl.statement)
-  const rest = source.toString('utf8', Buffer.byteLength(head.slice(0, last.index + last[0].length)), end).trim()
+  const rest = text.slice(last.at + last.text.length).trim()
   return isReturn ? `RETURN ${rest}` : `BEGIN ATOMIC ${rest}`
-}
-/** Where the statement's text ends in its source, in bytes. */
-function endOf({ text, source }: Statement): number {
-  const at = source.indexOf(text)
-  return Buffer.byteLength(source.slice(0, at + text.length))
 }
 function firstLocation(tree: unknown): number | undefined {
   if (typeof tree !== 'object' || tree === null) return undefined
@@ -544,7 +542,6 @@ function alterRoutine(ddl: Ddl, node: AlterFunctionStmt): string {
   const type = node.objtype as 'OBJECT_FUNCTION' | 'OBJECT_PROCEDURE' | 'OBJECT_ROUTINE'
   const row = requireRoutine(ddl, type, node.func!)
   requireOwner(ddl, row.owner, row.kind === 'p' ? 'procedure' : 'function', row.name)
-  if (row.oid < FIRST_USER_OID) throw notSupported('altering a built-in function')
   const { config, ...rest } = row
   const fields: Fields = { ...(config === undefined ? {} : { config }) }
   optionsOf(
@@ -555,6 +552,7 @@ function alterRoutine(ddl: Ddl, node: AlterFunctionStmt): string {
   )
   if (fields.rows !== undefined && !row.returnsSet)
     throw sqlError('22023', 'ROWS is not applicable when function does not return a set')
+  if (row.oid < FIRST_USER_OID) checkBuiltin(row, { ...row, ...fields })
   const { config: settings, ...others } = fields
   ddl.editor.put('function', {
     ...rest,
@@ -562,6 +560,14 @@ function alterRoutine(ddl: Ddl, node: AlterFunctionStmt): string {
     ...(settings === undefined ? {} : { config: settings }),
   } as FunctionRow)
   return `ALTER ${type.replace('OBJECT_', '')}`
+}
+
+/** What is promised of a built-in function may change, as for an index on `unaccent`. How it runs may not. */
+function checkBuiltin(row: FunctionRow, altered: Fields): void {
+  const isKept = (['strict', 'securityDefiner', 'config'] as const).every((field) => row[field] === altered[field])
+  const staysVolatile = row.volatility !== 'v' || altered.volatility === 'v'
+  if (!isKept || !staysVolatile || (altered.parallel !== row.parallel && row.parallel !== 's'))
+    throw notSupported('this change of a built-in function')
 }
 
 // ── CALL ───────────────────────────────────────────────────────────────────────────────────────────────────────

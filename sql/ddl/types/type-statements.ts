@@ -124,10 +124,16 @@ export function registerTypes(): void {
   })
 }
 
-export function requireType(ddl: Ddl, names: readonly Node[] | undefined): TypeRow {
+export function typeNamed(ddl: Ddl, names: readonly Node[] | undefined): TypeRow {
   const parts = namesOf(names)
   const row = findType(binder(ddl), parts.length > 1 ? parts.at(-2) : undefined, parts.at(-1)!)
   if (row === undefined) throw sqlError('42704', `type "${parts.join('.')}" does not exist`)
+  return row
+}
+
+/** One that can be altered. */
+export function requireType(ddl: Ddl, names: readonly Node[] | undefined): TypeRow {
+  const row = typeNamed(ddl, names)
   if (row.oid < 16384) throw sqlError('42501', `must be owner of type ${typeName(binder(ddl), row.oid)}`)
   return row
 }

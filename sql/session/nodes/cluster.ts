@@ -193,8 +193,8 @@ export interface Cluster {
   checkCommit(): void
   /** After it: AX003 where all nodes were to have it, and one was given up on meanwhile. */
   unconfirmed(): SqlError | undefined
-  /** Some member still runs an earlier release. */
-  readonly hasOlderNodes: boolean
+  /** False while some member runs a release that could not read it. */
+  allKnow(novelty: Novelty): boolean
   nodes(): readonly ClusterNode[]
   /** This node's sessions have process ids above it. */
   readonly firstPid: number
@@ -233,3 +233,6 @@ export interface Cluster {
 
 /** Begins what another node is told for a session's sake: it is no statement of the client's. */
 export const PREPARATION = '/* preparation */ '
+
+/** What releases have added to the catalog. */
+export type Novelty = 'objects' | 'system-grants'

@@ -258,7 +258,7 @@ export class SessionSettings {
   }
 
   /** SET, or with undefined RESET. `local`: until the transaction ends. Throws 42704, 22023, 55P02, 42501. */
-  set(name: string, value: string | undefined, local: boolean, superuser: boolean): void {
+  set(name: string, value: string | undefined, local: boolean, isPrivileged: boolean): void {
     const definition = settingDefinition(name)
     if (definition === undefined) {
       const lower = name.toLowerCase()
@@ -270,7 +270,7 @@ export class SessionSettings {
       } else this.#custom.set(lower, value)
       return
     }
-    checkContext(definition, superuser)
+    checkContext(definition, isPrivileged)
     const computed = this.computed.get(definition.name)
     if (computed !== undefined) {
       computed.set(value === undefined ? definition.boot : canonical(definition, value, this.live), value === undefined)
@@ -505,7 +505,7 @@ export function checkSystemSetting(name: string, value: string | undefined): str
 
 export function checkContext(
   definition: SettingDefinition,
-  superuser: boolean,
+  isPrivileged: boolean,
   when: 'now' | 'connecting' = 'now',
 ): void {
   const denied = (): SqlError => sqlError('42501', `permission denied to set parameter "${definition.name}"`)
@@ -520,10 +520,10 @@ export function checkContext(
     case 'superuser-backend':
       if (when !== 'connecting')
         throw sqlError('55P02', `parameter "${definition.name}" cannot be set after connection start`)
-      if (definition.context === 'superuser-backend' && !superuser) throw denied()
+      if (definition.context === 'superuser-backend' && !isPrivileged) throw denied()
       break
     case 'superuser':
-      if (!superuser) throw denied()
+      if (!isPrivileged) throw denied()
       break
     case 'user':
       break

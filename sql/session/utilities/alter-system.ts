@@ -1,5 +1,6 @@
 /** ALTER SYSTEM: settings of the whole server, written down for the next reload or start (manual, ALTER SYSTEM). */
 
+import { maySet } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
 import { listText, preventInBlock } from '../control.ts'
@@ -45,8 +46,8 @@ async function agree(cluster: Cluster | undefined, value = 'semi-sync'): Promise
   return 'ALTER SYSTEM'
 }
 
-function writable({ isSuperuser, server }: Backend, name: string | undefined): Configuration {
-  if (!isSuperuser)
+function writable({ isSuperuser, catalog, userOid, server }: Backend, name: string | undefined): Configuration {
+  if (name === undefined ? !isSuperuser : !maySet(catalog, userOid, name, 'A'))
     throw sqlError(
       '42501',
       name === undefined

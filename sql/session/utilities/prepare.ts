@@ -72,8 +72,7 @@ function deallocate(session: Backend, name: string): void {
 /** In a transaction block PREPARE takes the snapshot, and keeps its tables locked as running the statement would. */
 async function lockTables(session: Backend, statement: Statement): Promise<void> {
   const { transaction, waits } = session
-  const txn = transaction.ensure()
-  if (transaction.isolation !== 'read-committed' && !transaction.deferrable && !txn.hasBegun) txn.beginStatement()
+  const txn = transaction.beforeWaiting()
   for (const { target, mode } of prepareQuery(session, statement, true).planned.locks) {
     const granted = txn.lockTarget(target, mode, 'wait')
     if (granted instanceof Promise) await waits.interruptible(granted, 'Lock')

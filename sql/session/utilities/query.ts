@@ -1,7 +1,7 @@
 /** Queries inside utility statements (DECLARE, COPY, EXPLAIN, CREATE TABLE AS): bound, planned and given their parameters. */
 
 import type { Node } from '@pgsql/types'
-import { type BindContext, bind } from '../../binder/binder.ts'
+import type { BindContext } from '../../binder/binder.ts'
 import { Suspend } from '../../executor/suspend.ts'
 import { withInterludes } from '../../types/deadline.ts'
 import { OID } from '../../types/oids.ts'
@@ -10,6 +10,7 @@ import type { Backend } from '../backend.ts'
 import type { Sink } from '../session.ts'
 import {
   bindContext,
+  bindSettled,
   fittedTo,
   locksOf,
   type PreparedQuery,
@@ -44,7 +45,7 @@ export function innerQuery(
 ): InnerQuery {
   const anew = (): PreparedQuery => {
     const b = { ...contextOf(session, statement, parameters), isOnlyExplained }
-    return withInterludes(() => planQuery(session, b, bind(b, node), false))
+    return withInterludes(() => planQuery(session, b, bindSettled(session, b, node), false))
   }
   const { keptPlan } = statement
   const general = parameters !== undefined && keptPlan?.catalogVersion === session.catalog.version ? keptPlan : anew()
