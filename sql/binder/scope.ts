@@ -33,6 +33,8 @@ export interface Item {
   /** Visible only to LATERAL items; `lateralOk` false: naming it is an error (the wrong side of a join). */
   lateralOnly: boolean
   lateralOk: boolean
+  /** An input of a join, seen from outside it: its system columns are not among the join's. */
+  readonly isJoined?: true
   /** How many of the columns `*` stands for; absent: all. */
   readonly starred?: number
   /** What UPDATE or DELETE changes: FROM's items do not see it. MERGE's: nor does what is about source rows alone. */

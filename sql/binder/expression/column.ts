@@ -11,7 +11,7 @@ import { containers } from '../containers.ts'
 import { type BindContext, errorAt, located, mention, routineParameter } from '../context.ts'
 import { findColumn, findItem, type Item, missingColumn, missingItem, raise, type Scope, wholeRow } from '../scope.ts'
 import { meantColumn } from '../senses.ts'
-import { bindField, noteShape, rowFields } from './row.ts'
+import { bindField, noteShape, rowFields, rowVariable } from './row.ts'
 import { namesOf } from './typename.ts'
 import { copyOf } from './whole-rows.ts'
 
@@ -38,8 +38,9 @@ function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expressio
   if (variables === undefined) return findColumnReference(b, scope, node)
   const isStar = 'A_Star' in (node.fields?.at(-1) ?? {})
   const names = namesOf(isStar ? node.fields!.slice(0, -1) : node.fields)
+  const rival = (): Expression | undefined => (isStar ? rowVariable(b, names) : variables.find(names, false))
   if (variables.conflict === 'use_variable') {
-    const variable = variables.find(names, false)
+    const variable = rival()
     if (variable !== undefined) return variable
   }
   let column: Expression
@@ -54,7 +55,7 @@ function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expressio
     if (variable === undefined) throw error
     return variable
   }
-  if (variables.conflict === 'error' && variables.find(names, false) !== undefined)
+  if (variables.conflict === 'error' && rival() !== undefined)
     throw errorAt(b, '42702', `column reference "${names.join('.')}" is ambiguous`, node.location, {
       detail: 'It could refer to either a PL/pgSQL variable or a table column.',
     })
@@ -86,10 +87,13 @@ function findColumnReference(
       if (column !== undefined) return column
       const item = findItem(b, scope, undefined, name, node.location)
       if (item !== undefined) return wholeRow(item.item, item.level)
-      const system = systemColumn(b, scope, undefined, name, node.location)
+      const system = systemColumn(b, scope, (each) => !each.isJoined, name, node.location)
       if (system !== undefined) return system
       const parameter = routineParameter(b, undefined, name) ?? otherwise?.()
       if (parameter !== undefined) return parameter
+      // Unlike in PostgreSQL, a name that means nothing else may be a system column of a joined table.
+      const joined = systemColumn(b, scope, () => true, name, node.location)
+      if (joined !== undefined) return joined
       throw missingColumn(b, scope, undefined, name, node.location)
     }
     case 2:
@@ -111,7 +115,7 @@ function findColumnReference(
       const matches = found.item.columns.filter((column) => column.name === name)
       if (matches.length > 1) throw errorAt(b, '42702', `column reference "${name}" is ambiguous`, node.location)
       if (matches[0] !== undefined) return raise(matches[0].expression, found.level)
-      const system = systemColumn(b, scope, found.item, name, node.location)
+      const system = systemColumn(b, scope, (each) => each === found.item, name, node.location)
       if (system !== undefined) return system
       const method = containers().method(b, scope, wholeRow(found.item, found.level), name, node.location)
       if (method !== undefined) return method
@@ -166,7 +170,7 @@ function parameterOf(
 function systemColumn(
   b: BindContext,
   scope: Scope,
-  of: Item | undefined,
+  isMeant: (item: Item) => boolean,
   name: string,
   location?: number,
 ): Expression | undefined {
@@ -175,12 +179,9 @@ function systemColumn(
   let level = 0
   for (let s: Scope | undefined = scope; s !== undefined; s = s.parent, level++) {
     const { relations } = s
-    const named = s.items.filter((item) => of === undefined || item === of)
+    const named = s.items.filter(isMeant)
     const [item, other] = named.filter(({ relation }) => relations[relation]?.kind === 'table')
-    if (item === undefined) {
-      if (of !== undefined && named.length > 0) return undefined
-      continue
-    }
+    if (item === undefined) continue
     if (isVersionColumn(column.number)) {
       if (other !== undefined) throw errorAt(b, '42702', `column reference "${name}" is ambiguous`, location)
       const refusal = refusalIn(s.clause, name)

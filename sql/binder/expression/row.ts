@@ -117,6 +117,12 @@ export function rowFields(b: BindContext, e: Expression): readonly RowField[] | 
   return undefined
 }
 
+/** The PL/pgSQL variable that `name.*` can mean: only one that has fields. */
+export function rowVariable(b: BindContext, names: readonly string[]): Expression | undefined {
+  const variable = b.variables?.find(names, false)
+  return variable !== undefined && rowFields(b, variable) !== undefined ? variable : undefined
+}
+
 /** Output columns of a function with OUT parameters. */
 export function outColumns(
   b: BindContext,

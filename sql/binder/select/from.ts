@@ -612,7 +612,7 @@ function bindJoin(b: BindContext, scope: Scope, node: JoinExpr, binders: FromBin
     alias: node.alias?.aliasname,
   }
   const hide = (items: readonly Item[]): Item[] =>
-    items.map((each) => ({ ...each, hidden: new Set([...each.hidden, ...using]) }))
+    items.map((each) => ({ ...each, isJoined: true, hidden: new Set([...each.hidden, ...using]) }))
   const joined: Item[] = [...hide(left.names), ...hide(right.names)]
   if (merged.length > 0) {
     const all = node.alias !== undefined

@@ -26,7 +26,7 @@ import {
   utilityRows,
 } from './queries.ts'
 import { compileUsing, textToRun } from './rows.ts'
-import type { Scope, Variable } from './scope.ts'
+import { Scope, type Variable } from './scope.ts'
 import { columnsOfFields, SHOWING } from './source.ts'
 import { compileTaking, loopTargets, mayCommit, OpenRows, openRows } from './taking.ts'
 import { contextIn } from './texts.ts'
@@ -285,7 +285,8 @@ export function compileCursorLoop(
   const [name] = loop.targets
   if (loop.targets.length > 1 || name!.path.length > 1)
     throw c.error('cursor FOR loop must have only one target variable', name!.at)
-  // The variable is the loop's own.
+  // The variable is the loop's own, and the cursor's arguments do not see it.
+  c.scope = new Scope(c.scope, loop.label)
   c.scope.add(name!.path[0]!, c.variable(name!.path[0]!, OID.record))
   const targets = loopTargets(c, loop.targets)
   const number = c.loops++

@@ -71,6 +71,8 @@ function compileInteger(c: Compiler, loop: StatementOf<'for-integer'>, compileAl
   const by = loop.by === undefined ? undefined : c.value(loop.by, INTEGER)
   const name = loop.variable.path[0]!
   const { slot } = c.variable(name, OID.int4)
+  // The bounds are bound when they first run, and must not see the loop's variable then.
+  c.scope = new Scope(c.scope, loop.label)
   c.scope.add(name, c.variables[slot]!)
   // The body may change the variable; where the loop is does not depend on it.
   const [at, last, step] = [c.slot(), c.slot(), c.slot()]

@@ -95,7 +95,7 @@ function readHandler(r: Reader): Handler {
 
 function readStatements(r: Reader, ends: readonly string[]): Statement[] {
   const statements: Statement[] = []
-  while (!ends.some((end) => r.is(end)) || r.is(':=', 1)) {
+  while (!ends.some((end) => r.is(end)) || isAssignment(r)) {
     if (r.peek().kind === 'end') throw r.unexpected()
     statements.push(readStatement(r))
   }
@@ -503,7 +503,8 @@ function readSql(r: Reader, line: number): Statement {
       else if (token.text === 'case' && atomic > 0) atomic++
       else if (token.text === 'end' && atomic > 0) atomic--
     }
-    before = token.kind === 'word' ? token.text : ''
+    // After a dot a word is a field's name, not a keyword.
+    before = before !== '.' && (token.kind === 'word' || r.is('.')) ? token.text : ''
     end = token.end
     r.take()
   }
@@ -561,9 +562,10 @@ function readDirection(r: Reader, isMove: boolean): FetchDirection {
     last: { kind: 'absolute', count: -1 },
   }
   // A cursor may bear such a name.
-  const isCursor = r.isName && r.is(isMove ? ';' : 'into', 1)
+  const isCursor = (): boolean =>
+    (r.isName || r.peek().kind === 'parameter') && r.is(isMove ? ';' : 'into', r.is('.', 1) ? 3 : 1)
   let direction: FetchDirection = { kind: 'relative', count: 1 }
-  if (isCursor) return direction
+  if (isCursor()) return direction
   if (Object.hasOwn(simple, text)) {
     r.take()
     direction = simple[text]!
@@ -575,7 +577,7 @@ function readDirection(r: Reader, isMove: boolean): FetchDirection {
   else if (r.is('forward') || r.is('backward')) {
     const kind = r.take().text as 'forward' | 'backward'
     if (r.accept('all')) direction = { kind, count: 'all' }
-    else if (r.is('from') || r.is('in') || (r.isName && r.is(isMove ? ';' : 'into', 1))) direction = { kind, count: 1 }
+    else if (r.is('from') || r.is('in') || isCursor()) direction = { kind, count: 1 }
     else direction = { kind, count: r.fragment(['from', 'in'], 'expression', 'from') }
   } else if (!r.is('from') && !r.is('in'))
     direction = { kind: 'forward', count: r.fragment(['from', 'in'], 'expression', 'from') }
