@@ -59,9 +59,10 @@ function bindNumber(b: BindContext, digits: string, location: number | undefined
 const PARAMETERS_MAX = 1_000_000
 
 export function bindParameter(b: BindContext, index: number, location?: number): Expression {
-  // In PL/pgSQL a polymorphic function has a variable of this name.
-  const result = index === 0 ? b.variables?.find(['$0'], false) : undefined
-  if (result !== undefined) return result
+  // In PL/pgSQL a polymorphic function has a variable $0, and a record knows the named type of its row.
+  const variable =
+    index === 0 || b.parameters[index - 1] === OID.record ? b.variables?.find([`$${index}`], false) : undefined
+  if (variable !== undefined) return variable
   if (index < 1 || index > PARAMETERS_MAX || (b.parametersFixed && index > b.parameters.length))
     throw errorAt(b, '42P02', `there is no parameter $${index}`, location)
   while (b.parameters.length < index) b.parameters.push(oid(0))

@@ -80,6 +80,10 @@ function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Col
   }
   if (row !== undefined)
     return frame.rowVariables?.fromEarlier(variable.type, row, of.names) ?? rowOf(frame, fields, row, of)
+  return rowOfNulls(fields)
+}
+
+export function rowOfNulls(fields: readonly FieldType[]): RecordValue {
   const { types, names } = headOf(fields)
   return new RecordValue(
     fields.map(() => null),
@@ -159,12 +163,6 @@ export function putField(frame: Frame, variable: Variable, index: number, value:
   putChecked(frame, variable, new RecordValue(values, head.types, head.names, head.collations))
 }
 
-const rowOfNulls = (fields: readonly FieldType[]) => ({
-  ...headOf(fields),
-  values: fields.map(() => null),
-  collations: undefined,
-})
-
 /** `row.field := value`. A variable of a composite type has the same fields each time: they are looked up once. */
 export function fieldAssignment(target: Target, field: string): (frame: Frame, value: Value, found: Wanted) => void {
   const { variable } = target
@@ -213,6 +211,8 @@ export function converted(frame: Frame, value: Value, from: Oid, typmod: number,
   if (from === wanted.type && (wanted.typmod === -1 || typmod === wanted.typmod)) return value
   if (from === OID.record && wanted.type !== OID.record && isRowType(frame, wanted.type))
     return asRow(frame, value, { type: from, typmod }, wanted.type)
+  if (wanted.type === OID.record && value !== null && !(value instanceof RecordValue))
+    throw sqlError('0A000', 'input of anonymous composite types is not implemented')
   const { session, generation } = frame
   let known = conversions.get(generation)
   if (known === undefined) conversions.set(generation, (known = new Map()))

@@ -8,17 +8,17 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { RecordValue, type Value } from '../../types/value.ts'
 import { conditionCodes } from '../conditions.ts'
-import { asRow, assignValue, fieldAssignment, fieldType, put, putField } from './assign.ts'
+import { asRow, assignValue, fieldAssignment, fieldType, put, putField, type Target } from './assign.ts'
 import type { Compiler, Label, StatementOf, Surrounding } from './compiler.ts'
 import { compileCursor } from './cursors.ts'
 import { declare } from './declarations.ts'
-import type { Evaluate, Wanted } from './expressions.ts'
+import { type Evaluate, expression, type Wanted } from './expressions.ts'
 import { compileLoop } from './loops.ts'
 import { END, type Frame, type HandlerSite, type Instruction, leaveLoops } from './machine.ts'
 import { compileMessage } from './messages.ts'
 import { compileSql } from './rows.ts'
-import { Scope } from './scope.ts'
-import type { Block, Handler, Statement } from './tree.ts'
+import { attributesOf, Scope, type Variable } from './scope.ts'
+import type { Block, Fragment, Handler, Statement } from './tree.ts'
 
 export function compileBlock(c: Compiler, block: Block): void {
   const outer = c.scope
@@ -191,7 +191,7 @@ function compileAssignment(c: Compiler, statement: StatementOf<'assign'>): void 
   const subscripts = inner.map((each) => `."${each.replaceAll('"', '""')}"`).join('') + statement.subscripts
   const target = c.target(name)
   const { variable, field } = target
-  if (subscripts !== '') {
+  if (subscripts !== '' || isRestrictedInterval(c, target)) {
     assignPart(c, target, name.path, subscripts, value)
     return
   }
@@ -224,10 +224,16 @@ function compileAssignment(c: Compiler, statement: StatementOf<'assign'>): void 
   })
 }
 
+/** A literal for such a field cannot be converted afterwards: as an `interval hour`, '5' means hours. */
+const isRestrictedInterval = (c: Compiler, { variable, field }: Target): boolean =>
+  attributesOf(c.session.catalog, variable.type)?.some(
+    ({ name, type, typmod }) => name === field && type === OID.interval && typmod >= 0,
+  ) === true
+
 /** `a[i] := e`, `r.f[i] := e`, `r.f.g := e`: as UPDATE … SET does. */
 function assignPart(
   c: Compiler,
-  { variable, field }: ReturnType<Compiler['target']>,
+  { variable, field }: Target,
   path: readonly string[],
   subscripts: string,
   value: StatementOf<'assign'>['value'],
@@ -279,7 +285,7 @@ function compileCase(c: Compiler, { line, value, branches, otherwise }: Statemen
     const [first] = when
     const condition =
       value === undefined ? first! : { ...first!, text: `"${name}" IN (${when.map((each) => each.text).join(', ')})` }
-    jumpUnless(c, c.isTrue(condition), next)
+    jumpUnless(c, value === undefined ? c.isTrue(condition) : comparison(c, c.scope.get(name)!, condition), next)
     const inner = c.scope
     c.scope = outer
     compileAll(c, body)
@@ -296,6 +302,17 @@ function compileCase(c: Compiler, { line, value, branches, otherwise }: Statemen
     })
   }
   c.set(end)
+}
+
+/** Prepared anew when the tested value has another type than before, as a record's field may. */
+function comparison(c: Compiler, tested: Variable, condition: Fragment): Evaluate {
+  const { scope } = c
+  let known: { readonly type: Variable['type']; readonly evaluate: Evaluate } | undefined
+  return (frame) => {
+    if (known?.type !== tested.type)
+      known = { type: tested.type, evaluate: expression(c, scope, condition, { type: OID.bool, typmod: -1 }) }
+    return known.evaluate(frame)
+  }
 }
 
 function compileExit(c: Compiler, { kind, line, label, at, condition }: StatementOf<'exit' | 'continue'>): void {

@@ -31,7 +31,7 @@ import {
   runBody,
   type Signature,
 } from './plpgsql.ts'
-import { attributesOf } from './scope.ts'
+import { attributesOf, withNamedType } from './scope.ts'
 
 interface Found<T> {
   readonly row: FunctionRow
@@ -67,6 +67,14 @@ function compiledAt(session: Backend, row: FunctionRow, call: CallInfo): Compile
   return compiled
 }
 
+/** A `record` parameter takes on the named type of its argument, as a `record` variable does. */
+function frameFor(session: Backend, row: FunctionRow, call: CallInfo, args: readonly Value[]): Frame {
+  const typed = row.argTypes.includes(OID.record)
+    ? args.map((arg, i) => (arg instanceof RecordValue ? withNamedType(session.catalog, arg, call.argTypes[i]!) : arg))
+    : args
+  return newFrame(session, compiledAt(session, row, call), typed, row.volatility === 'v', false)
+}
+
 /** The value of a function that returns no set. */
 export class PlpgsqlValue extends Call<Value> {
   readonly #session: Backend
@@ -82,8 +90,7 @@ export class PlpgsqlValue extends Call<Value> {
   }
 
   protected frame(): Frame {
-    const compiled = compiledAt(this.#session, this.#row, this.#call)
-    return newFrame(this.#session, compiled, this.#args, this.#row.volatility === 'v', false)
+    return frameFor(this.#session, this.#row, this.#call, this.#args)
   }
 
   protected result(frame: Frame): Value {
@@ -102,8 +109,7 @@ export function* runPlpgsqlFunction(
     yield yield* new PlpgsqlValue(session, row, call, args)
     return
   }
-  const compiled = compiledAt(session, row, call)
-  const frame = newFrame(session, compiled, args, row.volatility === 'v', false)
+  const frame = frameFor(session, row, call, args)
   yield* run(frame)
   const fits = checkedFor(frame, call, row)
   const { rows } = frame
@@ -121,11 +127,13 @@ const returnTypeOf = ({ returnType }: FunctionRow, call: CallInfo): Oid =>
 
 /** A column definition list says what the rows of a function that returns record are. */
 function checkedFor(
-  { session, code }: Frame,
+  frame: Frame,
   { columns, context }: CallInfo,
   { returnType }: FunctionRow,
 ): (value: Value) => Value {
   if (columns === undefined || returnType !== OID.record) return (value) => value
+  const { session, code } = frame
+  const hasModifiers = columns.some(({ typmod }) => typmod >= 0)
   const name = (type: Oid): string => context.names?.typeName(type) ?? String(type)
   const refuse = (detail: string) =>
     sqlError('42804', 'returned record type does not match expected record type', { detail })
@@ -143,7 +151,8 @@ function checkedFor(
       if (types[i] !== type)
         throw refuse(`Returned type ${name(types[i]!)} does not match expected type ${name(type)} in column ${i + 1}.`)
     })
-    return value
+    // The caller relies on the list's lengths and scales, and would store the values unchecked.
+    return hasModifiers ? rowOf(frame, columns, value.values, columnsOfValue(value)) : value
   }
   return (value) => inside(session, caller, () => check(value))
 }

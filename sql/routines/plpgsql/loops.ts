@@ -138,8 +138,9 @@ function compileRows(c: Compiler, loop: StatementOf<'for-query' | 'for-execute'>
     const text = c.text(loop.text)
     const using = compileUsing(c, loop.using)
     c.emit((next) => (frame) => {
+      const sql = text(frame)
       const given = using(frame)
-      const ready = dynamicCursor(frame, text(frame), given)
+      const ready = dynamicCursor(frame, sql, given)
       return open(frame, number, ready, given.values, mayCommit(c, frame), next)
     })
   } else {

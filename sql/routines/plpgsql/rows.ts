@@ -6,7 +6,17 @@ import type { Pause } from '../../executor/operator.ts'
 import { sqlError } from '../../types/error.ts'
 import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
-import { asRow, assignRow, type Columns, columnsOf, columnsOfValue, converted, rowOf, type Target } from './assign.ts'
+import {
+  asRow,
+  assignRow,
+  type Columns,
+  columnsOf,
+  columnsOfValue,
+  converted,
+  rowOf,
+  rowOfNulls,
+  type Target,
+} from './assign.ts'
 import { compileCall } from './calls.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import type { Wanted } from './expressions.ts'
@@ -228,8 +238,9 @@ export function compileUsing(c: Compiler, fragments: readonly Fragment[]): (fram
   const types: Oid[] = []
   const evaluates = fragments.map((fragment, i) => c.value(fragment, undefined, ({ type }) => (types[i] = type)))
   return (frame) => {
-    const values = evaluates.map((evaluate) => evaluate(frame))
-    return { values, types: [...types] }
+    // Each type is taken at once: a later expression may call this function again, with other types.
+    const given = evaluates.map((evaluate, i) => ({ value: evaluate(frame), type: types[i]! }))
+    return { values: given.map(({ value }) => value), types: given.map(({ type }) => type) }
   }
 }
 
@@ -326,7 +337,11 @@ function compileReturnNext(c: Compiler, { line, value, at }: StatementOf<'return
   })
   c.emit((next) => (frame) => {
     const given = evaluate(frame)
-    add(frame, [isValue ? given : asRow(frame, given, found!, returns.kind === 'row' ? returns.type : undefined)])
+    const { catalog } = frame.session
+    if (isValue) add(frame, [given])
+    else if (given === null && catalog.typeRow(returns.type)?.kind === 'c')
+      add(frame, [rowOfNulls(attributesOf(catalog, returns.type)!)])
+    else add(frame, [asRow(frame, given, found!, returns.kind === 'row' ? returns.type : undefined)])
     return next
   })
 }
@@ -350,8 +365,9 @@ function compileReturnQuery(c: Compiler, statement: StatementOf<'return-query' |
   const text = c.text(statement.text)
   const using = compileUsing(c, statement.using)
   c.emit((next) => (frame) => {
+    const sql = textToRun(text(frame))
     const given = using(frame)
-    return addRows(c, frame, dynamic(frame, textToRun(text(frame)), given.types, given.values), given.values, next)
+    return addRows(c, frame, dynamic(frame, sql, given.types, given.values), given.values, next)
   })
 }
 
