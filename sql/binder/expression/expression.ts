@@ -26,7 +26,7 @@ import {
 } from '../context.ts'
 import type { OwnExpression } from '../rewrite/rule-context.ts'
 import type { Scope } from '../scope.ts'
-import { placeAggregate, refuseSetReturning } from '../select/placement.ts'
+import { placeAggregate, placeSetReturning, refuseSetReturning } from '../select/placement.ts'
 import {
   canCoerce,
   cannotCast,
@@ -98,7 +98,11 @@ const HANDLERS: Handlers = {
   ColumnRef: bindColumn,
   ParamRef: (b, _, node) => bindParameter(b, node.number ?? 0, node.location),
   TypeCast: bindCast,
-  A_Expr: bindOperator,
+  A_Expr: (b, scope, node) => {
+    const e = bindOperator(b, scope, node)
+    if (e.kind === 'call' && e.setReturning) placeSetReturning(b, scope, node.location)
+    return e
+  },
   BoolExpr: bindBoolean,
   FuncCall: (b, scope, node) => containers().call(b, scope, node),
   // The parser knows a later JSON(…); here it is the type's name called as a function.

@@ -216,7 +216,7 @@ export function bindAssignments(
         detail: `Column "${column.name}" is an identity column defined as GENERATED ALWAYS.`,
       })
     }
-    const part = partOf(b, scope, column, steps, location)
+    const part = within(scope, 'update', () => partOf(b, scope, column, steps, location))
     if (part !== undefined) {
       const { number, type, typmod } = column
       const before: Expression = values.get(number) ?? {

@@ -12,7 +12,7 @@ import { coerceTo } from '../expression/coerce.ts'
 import { bindWithStars, starOf } from '../expression/star.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { throughViews, typeDefaultIn } from '../rewrite/updatable.ts'
-import { createScope, type Scope } from '../scope.ts'
+import { createScope, type Scope, within } from '../scope.ts'
 import { outputColumns } from '../select/from.ts'
 import { bindSelect, outputTargets, WITH_BINDERS } from '../select/select.ts'
 import { bindWith, finishCte } from '../select/with.ts'
@@ -105,7 +105,11 @@ export function listedColumns(b: BindContext, scope: Scope, row: RelationRow, no
     if (!('ResTarget' in col)) throw notSupported('this column reference')
     const { name, location, indirection } = col.ResTarget
     const column = findTargetColumn(b, row, name!, location)
-    return { column, location, part: partOf(b, scope, column, indirection ?? [], location) }
+    return {
+      column,
+      location,
+      part: within(scope, 'insert', () => partOf(b, scope, column, indirection ?? [], location)),
+    }
   })
   listed.forEach(({ column, location, part }, i) => {
     if (

@@ -3,6 +3,7 @@
  * the nearest column inside them (parse_agg.c's rules: check_agglevels_and_constraints, check_srf_call_placement).
  */
 import type { Expression } from '../../plan/expression.ts'
+import type { Relation } from '../../plan/query.ts'
 import { forEachChild } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
 import { type BindContext, errorAt, ownPlace, placeOf } from '../context.ts'
@@ -111,6 +112,8 @@ interface Found {
   variable: number
   aggregate: Expression | undefined
   aggregateLevel: number
+  /** The nearest level whose WITH is read. */
+  cte?: number
 }
 
 /** Walks an aggregate's arguments, subqueries too, for the nearest levels of columns and of aggregates. */
@@ -129,6 +132,7 @@ function findLevels(b: BindContext, node: unknown, depth: number, found: Found):
   }
   if (typeof e.level === 'number' && e.level >= depth) {
     const level = e.level - depth
+    if ((node as Relation).kind === 'cte') found.cte = Math.min(level, found.cte ?? level)
     if (e.kind === 'var' && (found.variable < 0 || level < found.variable)) found.variable = level
     if (
       (e.kind === 'aggregate' || e.kind === 'grouping') &&
@@ -177,6 +181,8 @@ export function placeAggregate(
   if (found.aggregate !== undefined && found.aggregateLevel === level) {
     throw errorAt(b, '42803', 'aggregate function calls cannot be nested', ownPlace(found.aggregate))
   }
+  if (found.cte !== undefined && found.cte < level)
+    throw errorAt(b, '0A000', 'outer-level aggregate cannot use a nested CTE', location)
   if (direct.length > 0) {
     const inside: Found = { variable: -1, aggregate: undefined, aggregateLevel: -1 }
     findLevels(b, direct, 0, inside)

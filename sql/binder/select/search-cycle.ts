@@ -16,10 +16,11 @@ import type { Expression } from '../../plan/expression.ts'
 import type { ColumnInfo, Cte } from '../../plan/query.ts'
 import { OID } from '../../types/oids.ts'
 import { type BindContext, errorAt, typeName } from '../context.ts'
-import { coerceToCommon, commonTypeOf } from '../expression/coerce.ts'
+import { coerceToCommon, coerceType, commonTypeOf } from '../expression/coerce.ts'
 import { bindExpression } from '../expression/expression.ts'
 import { findBinaryOperator } from '../expression/resolve.ts'
 import { namesOf } from '../expression/typename.ts'
+import { itself } from '../rewrite/rule-context.ts'
 import { createScope } from '../scope.ts'
 
 /** What the clauses say, once checked. */
@@ -152,19 +153,25 @@ const from = (query: SelectStmt, alias: string, names: readonly string[]): Node 
   RangeSubselect: { subquery: { SelectStmt: query }, alias: { aliasname: alias, colnames: names.map(text) } },
 })
 
-/** LEFT UNION RIGHT with the columns of its clauses. `names`: of the query's own columns. */
+/** Inside its subquery an arm does not get the UNION's types: a NULL there is text, an integer stays narrower than the column. */
+const converted = (node: Node, { type }: ColumnInfo): Node =>
+  itself((b, scope) => coerceType(b, bindExpression(b, scope, node), type, -1, 'explicit', 'implicit'))
+
+/** LEFT UNION RIGHT with the columns of its clauses. `columns`: the query's own. */
 export function withSearchCycle(
   b: BindContext,
   name: string,
   select: SelectStmt,
-  names: readonly string[],
+  columns: readonly ColumnInfo[],
   clauses: SearchCycle,
 ): SelectStmt {
+  const names = columns.map((each) => each.name)
+  const read = (alias: string, each: string): Node => converted(column(alias, each), columns[names.indexOf(each)]!)
   const { search, cycle } = clauses
   const added = clauses.columns.map((each) => each.name)
-  const own = (alias: string) => names.map((each) => target(column(alias, each), each))
+  const own = (alias: string) => names.map((each) => target(read(alias, each), each))
   const rowOf = (alias: string, list: readonly Node[] | undefined, first?: Node) =>
-    row([...(first === undefined ? [] : [first]), ...namesOf(list).map((each) => column(alias, each))])
+    row([...(first === undefined ? [] : [first]), ...namesOf(list).map((each) => read(alias, each))])
   const left: Node[] = []
   const right: Node[] = []
   if (search !== undefined) {

@@ -148,7 +148,7 @@ function bindSearchCycle(
   const names = own.map((column) => column.name)
   checkSearchCycle(b, select, names, clauses)
   cte.references = 0
-  const rewritten = withSearchCycle(b, cte.name, select, names, clauses)
+  const rewritten = withSearchCycle(b, cte.name, select, own, clauses)
   cte.base = binders.select(b, scope, withOuter(rewritten, rewritten.larg!))
   const query = binders.select(b, scope, rewritten)
   cte.self = false

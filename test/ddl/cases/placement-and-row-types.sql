@@ -1,0 +1,14 @@
+create type pair as (x int, y text);
+select (f).*, pg_typeof(f) from unnest(array[(1, 'a')::pair]) with ordinality f;
+create function steps(int, int) returns setof int language sql as 'select generate_series($1, $2)';
+create operator ### (function = steps, leftarg = int, rightarg = int);
+select 1 ### 3, exists (select 3 ### 1);
+create table t (k int, a int[]);
+insert into t values (1);
+update t set a[count(*)] = 1;
+update t set a[row_number() over ()] = 1;
+insert into t (a[count(*)]) values (1);
+do $$begin perform (with w as (select 1 x) select max(k + (select x from w))) from t; exception when others then raise notice '%', sqlstate; end$$;
+with w as (select 1 x) select (select max(k + (select x from w))) from t;
+select (select max(k + (with w as (select 1 x) select x from w))) from t;
+with recursive r (s, k) as (select 1, 1 union all select '2', null from r) cycle s set m using p select * from r;
