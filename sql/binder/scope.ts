@@ -65,6 +65,8 @@ export interface Scope {
   readonly ctes: CteScope[]
   /** Later queries of a plain WITH: not yet to be named. */
   futureCtes: readonly string[]
+  /** Columns of inner joins' USING that show the left side converted, where the right one has the type already. */
+  readonly convertedUsing: { readonly left: Expression; readonly right: Expression }[]
   readonly windows: Window[]
   readonly windowNames: Map<string, number>
   /** Set while binding targets, HAVING, ORDER BY: what aggregates and window functions are allowed here. */
@@ -126,6 +128,7 @@ export const createScope = (parent: Scope | undefined, clause: Clause = 'select'
   items: [],
   ctes: [],
   futureCtes: [],
+  convertedUsing: [],
   windows: [],
   windowNames: new Map(),
   clause,

@@ -2,9 +2,9 @@
  * Calls written with parentheses: plain functions, casts in function form, aggregates (with DISTINCT, ORDER BY, FILTER,
  * WITHIN GROUP), window calls (OVER), and columns in function form.
  */
-import type { FuncCall, Node, WindowDef } from '@pgsql/types'
+import type { FuncCall, Node, SortBy, WindowDef } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { collationPart } from '../../plan/collation.ts'
+import { C_COLLATION, collationPart } from '../../plan/collation.ts'
 import type { Expression, SortKey, WrittenArgument } from '../../plan/expression.ts'
 import type { FrameBound, Window } from '../../plan/query.ts'
 import { argumentNamedBy, sameExpression, withoutImplicit } from '../../plan/walk.ts'
@@ -26,13 +26,23 @@ import {
   coerceToCommon,
   coerceToSpecific,
   coerceType,
+  collated,
   commonTypeOf,
   findPathway,
   settleUnknown,
 } from './coerce.ts'
 import { bindExpression, bindList } from './expression.ts'
-import { displayOf, type FunctionCandidate, findFunction, functionArguments, functionMissing } from './resolve.ts'
+import {
+  displayOf,
+  type FunctionCandidate,
+  findBinaryOperator,
+  findFunction,
+  functionArguments,
+  functionMissing,
+  operatorMissing,
+} from './resolve.ts'
 import { bindField, rowFields } from './row.ts'
+import { operatorName } from './syntax.ts'
 import { namesOf, typeForCall } from './typename.ts'
 
 /** JDBC's {? = call f(?)} gives the result a place among the arguments: a parameter of type void. PostgreSQL passes it over. */
@@ -289,6 +299,7 @@ function aggregateCall(
     ? order.map((key, i) => ({ ...key, expression: resolved.args[directCount + i] ?? key.expression }))
     : order.map((key) => asArgument(b, args, key))
   if (node.agg_distinct) {
+    refuseByteOrder(node.agg_order, 'DISTINCT')
     for (const arg of args)
       if (b.catalog.btree(arg.type) === undefined)
         throw errorAt(b, '42883', `could not identify an equality operator for type ${typeName(b, arg.type)}`, location)
@@ -331,10 +342,29 @@ function asArgument(b: BindContext, args: readonly Expression[], key: SortKey): 
 function bindSortKeys(b: BindContext, scope: Scope, nodes: readonly Node[]): SortKey[] {
   return nodes.map((node) => {
     if (!('SortBy' in node)) throw notSupported('this ORDER BY item')
-    const e = settleUnknown(b, bindExpression(b, scope, node.SortBy.node!))
+    const e = sortOperand(b, node.SortBy, settleUnknown(b, bindExpression(b, scope, node.SortBy.node!)))
     const { descending, nullsFirst } = sortDirection(b, node, e.type)
     return { expression: e, descending, nullsFirst, ...collationPart(e) }
   })
+}
+
+/** The operators of text_pattern_ops and its kin. */
+const isByteOrder = ({ useOp }: SortBy): boolean => ['~<~', '~>~'].includes(operatorName(useOp).name)
+
+/** What is sorted for the key `e`: `USING ~<~` is the plain order of `e COLLATE "C"`. */
+export function sortOperand(b: BindContext, key: SortBy, e: Expression): Expression {
+  if (!isByteOrder(key)) return e
+  const op = operatorName(key.useOp)
+  const row = findBinaryOperator(b, op, e.type, e.type, key.location)
+  if (row === undefined) throw operatorMissing(b, op, e.type, e.type, key.location)
+  if (b.catalog.typeRow(row.left)?.category !== 'S') throw notSupported(`ORDER BY USING ${op.name}`)
+  return collated(b, coerceType(b, e, row.left, -1, 'implicit', 'cast'), C_COLLATION)
+}
+
+/** For constructs that can sort by their own columns only. */
+export function refuseByteOrder(keys: readonly Node[] | undefined, construct: string): void {
+  if (keys?.some((key) => 'SortBy' in key && isByteOrder(key.SortBy)))
+    throw notSupported(`ORDER BY USING a pattern operator with ${construct}`)
 }
 
 export function sortDirection(
@@ -352,8 +382,9 @@ export function sortDirection(
   let descending = direction === 'SORTBY_DESC'
   if (direction === 'SORTBY_USING') {
     const operator = namesOf(useOp).at(-1)
-    if (operator !== '<' && operator !== '>') throw notSupported(`ORDER BY USING ${operator}`)
-    descending = operator === '>'
+    if (operator !== '<' && operator !== '>' && !isByteOrder(node.SortBy))
+      throw notSupported(`ORDER BY USING ${operator}`)
+    descending = operator === '>' || operator === '~>~'
   }
   return { descending, nullsFirst: nulls === 'SORTBY_NULLS_FIRST' || (nulls !== 'SORTBY_NULLS_LAST' && descending) }
 }

@@ -203,6 +203,9 @@ export function coerceType(
       return located(read, place)
     }
     if (e.kind === 'relabel' && e.collation !== undefined) {
+      // COLLATE made the parameter text only for want of another string type.
+      if (e.arg.kind === 'param' && b.parameters[e.arg.index - 1] === OID.text && isString(b, target))
+        b.parameters[e.arg.index - 1] = target
       const read = coerceType(b, e.arg, target, typmod, context, display, location)
       const hasCollation = (b.catalog.typeRow(elementType(b, target) || target)?.collation ?? 0) !== 0
       return hasCollation ? located(collated(b, read, e.collation), ownPlace(e)) : read
@@ -633,7 +636,7 @@ function settleContainers(b: BindContext, family: Family): boolean {
 /** By each `'…' COLLATE c`: the same while its literal has no type. */
 const untypedForms = new WeakMap<Expression, Expression>()
 
-/** `e COLLATE collation`. A literal is text, unless an operator asks for it `untyped`. */
+/** `e COLLATE collation`. A literal or untyped parameter is text, unless an operator asks for it `untyped`. */
 export function collated(b: BindContext, e: Expression, collation: Oid): Expression {
   const around = (arg: Expression): Expression => ({
     kind: 'relabel',
@@ -644,7 +647,7 @@ export function collated(b: BindContext, e: Expression, collation: Oid): Express
     collation,
   })
   const settled = around(settleUnknown(b, e))
-  if (e.kind === 'const' && e.type === OID.unknown) untypedForms.set(settled, around(e))
+  if ((e.kind === 'const' || e.kind === 'param') && e.type === OID.unknown) untypedForms.set(settled, around(e))
   return settled
 }
 

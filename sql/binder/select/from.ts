@@ -593,6 +593,7 @@ function bindJoin(b: BindContext, scope: Scope, node: JoinExpr, binders: FromBin
     const expression: Expression =
       type === 'full' ? { kind: 'coalesce', args: [lc, rc], type: common, typmod: -1 } : isRight ? rc : lc
     merged.push({ name, expression })
+    if (type === 'inner' && !isRight && lc !== l && rc === r) scope.convertedUsing.push({ left: lc, right: r })
   }
   let on: Expression | undefined
   if (using.length > 0)

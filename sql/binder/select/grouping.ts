@@ -6,11 +6,12 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { systemColumn } from '../../catalog/builtin/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { GroupKey, Query, Target } from '../../plan/query.ts'
+import type { GroupKey, Query, Target, Window } from '../../plan/query.ts'
 import { ExpressionList, sameExpression } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
-import { type BindContext, errorAt, ownPlace, placeOf } from '../context.ts'
-import type { Scope } from '../scope.ts'
+import { SqlError } from '../../types/error.ts'
+import { type BindContext, errorAt, located, ownPlace, placeOf } from '../context.ts'
+import { raise, type Scope } from '../scope.ts'
 
 export interface Grouping {
   readonly groupBy: readonly GroupKey[]
@@ -74,24 +75,46 @@ export function resolveGrouping<T>(b: BindContext, tree: T, list: readonly Targe
 const lowered = (e: Expression, depth: number): Expression =>
   rebuild(e, 0, (node) => (node.kind === 'var' ? { ...node, level: node.level - depth } : undefined))
 
+/** What a query computes from its groups. */
+export interface Grouped {
+  readonly list: readonly Target[]
+  readonly windows: readonly Window[]
+  readonly having: Expression | undefined
+}
+
 /**
- * Throws 42803 for the first column that is neither grouped nor inside an aggregate. `trees`: targets, windows, HAVING. Returns the
- * primary keys that it relied on.
+ * The parts once they are checked, and the primary keys that the check relied on. An inner join's USING column counts as its
+ * left side here, and in PostgreSQL as the side that needs no conversion: a query may be grouped for either.
  */
-export function checkGrouped(
+export function requireGrouped(
   b: BindContext,
   scope: Scope,
-  list: readonly Target[],
-  trees: readonly unknown[],
+  parts: Grouped,
   grouping: Grouping,
-): Oid[] {
+): Grouped & { readonly groupedKeys: readonly Oid[] } {
+  try {
+    return { ...parts, groupedKeys: checkGrouped(b, scope, parts, grouping) }
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.code !== '42803' || scope.convertedUsing.length === 0) throw error
+    const other = rebuild(parts, 0, (e, depth) => {
+      const found = scope.convertedUsing.find(
+        ({ left }) => e.kind === left.kind && sameExpression(raise(left, depth), e),
+      )
+      return found && located({ ...raise(found.right, depth) }, placeOf(e))
+    })
+    return { ...other, groupedKeys: checkGrouped(b, scope, other, grouping) }
+  }
+}
+
+/** Throws 42803 for the first column that is neither grouped nor inside an aggregate. */
+function checkGrouped(b: BindContext, scope: Scope, { list, windows, having }: Grouped, grouping: Grouping): Oid[] {
   const keys = grouping.groupBy.map((key) => list[key.target]!.expression)
   const sets = grouping.groupingSets
   const common = sets === undefined ? keys : keys.filter((_, i) => sets.every((set) => set.includes(i)))
   const complex = keys.some((key) => key.kind !== 'var')
   const check: Check = { b, scope, keys, known: new ExpressionList(keys), common, complex, dependent: new Map() }
   for (const target of list) checkTree(check, target.expression, 0, false)
-  for (const tree of trees) checkTree(check, tree, 0, false)
+  checkTree(check, [windows.map((window) => [window.partitionBy, window.orderBy]), having], 0, false)
   return [...check.dependent.values()]
 }
 

@@ -5,7 +5,7 @@
  *   → LIMIT → locks → is every column grouped?
  */
 import type { Node, SelectStmt } from '@pgsql/types'
-import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -20,12 +20,12 @@ import {
   type SetOperation,
   type Target,
 } from '../../plan/query.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { lookUp, passNode } from '../../types/deadline.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { type BindContext, errorAt, located, ownPlace, placeOf, typeName } from '../context.ts'
-import { bindWindow, sortDirection } from '../expression/call.ts'
+import { bindWindow, refuseByteOrder, sortDirection, sortOperand } from '../expression/call.ts'
 import {
   coerceTo,
   coerceToBoolean,
@@ -44,7 +44,7 @@ import { stringOf } from '../expression/typename.ts'
 import { type CteScope, createScope, itemOf, type Scope, within } from '../scope.ts'
 import { columnName } from './column-name.ts'
 import { bindFrom, outputColumns } from './from.ts'
-import { checkGrouped, resolveGrouping } from './grouping.ts'
+import { requireGrouped, resolveGrouping } from './grouping.ts'
 import { bindLocks, lockName } from './locks.ts'
 import { firstAggregate, requireNoVariables, windowIn } from './placement.ts'
 import { bindWith, finishCte, type WithBinders } from './with.ts'
@@ -106,6 +106,7 @@ export function bindSelect(
     )
   const orderBy = bindOrderBy(b, scope, targets, node.sortClause ?? [])
   const grouping = bindGroupBy(b, scope, targets, node.groupClause ?? [], node.groupDistinct === true)
+  if (node.distinctClause !== undefined) refuseByteOrder(node.sortClause, 'DISTINCT')
   const distinct = bindDistinct(b, scope, targets, node.distinctClause, orderBy)
   const { limit, offset, withTies } = bindLimit(b, scope, node)
   if (withTies && orderBy.length === 0)
@@ -114,17 +115,22 @@ export function bindSelect(
   if (targets.list.length > TARGETS_MAX)
     throw errorAt(b, '54011', `target lists can have at most ${TARGETS_MAX} entries`)
   const hasAggregates = scope.hasAggregates || having !== undefined
-  const list = resolveGrouping(b, targets.list, targets.list, grouping.groupBy)
-  const resolvedHaving = resolveGrouping(b, having, targets.list, grouping.groupBy)
-  const windows = resolveGrouping(b, scope.windows, targets.list, grouping.groupBy)
-  let groupedKeys: readonly Oid[] = []
-  if (hasAggregates || grouping.groupBy.length > 0 || grouping.groupingSets !== undefined) {
-    const above = windows.map((window) => [window.partitionBy, window.orderBy])
-    groupedKeys = checkGrouped(b, scope, list, [above, resolvedHaving], grouping)
-    if (scope.hasAggregates && scope.relations.some((relation) => relation.kind === 'cte' && relation.self)) {
-      const place = firstAggregate([list, resolvedHaving])
-      throw errorAt(b, '42P19', `aggregate functions are not allowed in a recursive query's recursive term`, place)
-    }
+  const parts = resolveGrouping(
+    b,
+    { list: targets.list, having, windows: scope.windows },
+    targets.list,
+    grouping.groupBy,
+  )
+  const isGrouped = hasAggregates || grouping.groupBy.length > 0 || grouping.groupingSets !== undefined
+  const {
+    list,
+    having: resolvedHaving,
+    windows,
+    groupedKeys,
+  } = isGrouped ? requireGrouped(b, scope, parts, grouping) : { ...parts, groupedKeys: [] }
+  if (scope.hasAggregates && scope.relations.some((relation) => relation.kind === 'cte' && relation.self)) {
+    const place = firstAggregate([list, resolvedHaving])
+    throw errorAt(b, '42P19', `aggregate functions are not allowed in a recursive query's recursive term`, place)
   }
   const shape = {
     ...grouping,
@@ -291,8 +297,12 @@ function bindOrderBy(b: BindContext, scope: Scope, targets: TargetList, nodes: r
   const keys: OrderKey[] = []
   for (const node of nodes) {
     if (!('SortBy' in node)) throw notSupported('this ORDER BY item')
-    const target = findTarget(b, scope, targets, node.SortBy.node!, 'ORDER BY')
-    const e = targets.settleAt(target)
+    const named = findTarget(b, scope, targets, node.SortBy.node!, 'ORDER BY')
+    const e = targets.settleAt(named)
+    const operand = sortOperand(b, node.SortBy, e)
+    if (operand !== e && some(e, (part) => mayDiffer(b, part)))
+      throw notSupported('ORDER BY USING a pattern operator with a volatile function or a subquery')
+    const target = operand === e ? named : targets.find(operand)
     const direction = sortDirection(
       b,
       { SortBy: { ...node.SortBy, location: locationOf(node.SortBy.node!) ?? 0 } },
@@ -302,6 +312,10 @@ function bindOrderBy(b: BindContext, scope: Scope, targets: TargetList, nodes: r
   }
   return keys
 }
+
+/** Computed a second time, for a sort key of its own, it may give another value. */
+const mayDiffer = (b: BindContext, e: Expression): boolean =>
+  e.kind === 'subquery' || (e.kind === 'call' && b.catalog.function(e.function)?.volatility === 'v')
 
 function bindGroupBy(
   b: BindContext,
@@ -552,6 +566,7 @@ function bindSetOperation(b: BindContext, parent: Scope | undefined, node: Selec
     tableOid: oid(0),
     columnNumber: 0,
   }))
+  refuseByteOrder(node.sortClause, 'UNION/INTERSECT/EXCEPT')
   const orderBy = (node.sortClause ?? []).map((key): OrderKey => {
     if (!('SortBy' in key)) throw notSupported('this ORDER BY item')
     const by = key.SortBy.node!
