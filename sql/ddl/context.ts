@@ -38,6 +38,8 @@ export interface Ddl {
   readonly statement: Statement
   readonly call: UtilityCall
   readonly editor: Editor
+  /** The statement has only looked at the catalog so far: it can begin anew, and nobody would notice. */
+  readonly hasOnlyLooked?: () => boolean
 }
 
 type Define = typeof define
@@ -70,7 +72,10 @@ export function defineDdl<K extends TagOf>(
       const txn = session.transaction.ensure()
       const before = session.transaction.statementMark()
       try {
-        const ddl = beginDdl(session, call, statement)
+        const [{ written }, { noticesSent }] = [txn, session]
+        const hasOnlyLooked = () =>
+          session.transaction.txn === txn && txn.written === written && session.noticesSent === noticesSent
+        const ddl = { ...beginDdl(session, call, statement), hasOnlyLooked }
         const committed = committedCatalog(ddl)
         const name = typeof command === 'string' ? command : command(body)
         await commandStarts(ddl, name)
@@ -140,7 +145,12 @@ export async function lockObject(
 ): Promise<void> {
   const granted = ddl.session.transaction.ensure().lockTarget(target, mode, policy)
   if (granted === false) throw sqlError('55P03', 'could not obtain lock')
-  if (granted instanceof Promise) await ddl.session.waits.interruptible(granted, 'Lock')
+  if (granted instanceof Promise) {
+    await ddl.session.waits.interruptible(granted, 'Lock')
+    // What it has seen may be gone or incomplete by now. The lock stays.
+    if (!ddl.editor.current && ddl.hasOnlyLooked?.() === true)
+      throw new Busy('40001', 'could not serialize access due to concurrent update', () => undefined)
+  }
   ddl.editor.rebase()
   ddl.session.transaction.ensure().beginStatement()
 }

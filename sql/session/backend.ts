@@ -413,6 +413,7 @@ export abstract class Backend implements ContextHost {
   }
 
   notice(notice: Notice): void {
+    this.noticesSent++
     const { severity } = notice
     const isTold =
       severity === 'INFO' ||
@@ -650,6 +651,7 @@ export abstract class Backend implements ContextHost {
     clearTimeout(this.#idleTimer)
   }
   #isAtSync = false
+  noticesSent = 0
 
   takeTurn(): void {
     setDeadline(this.deadline, this.#checkInterrupts)
