@@ -31,6 +31,10 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
   const body = env.compilePlan(plan.body, env)
   const hasActions = ctes.some((cte) => cte.isFirst !== undefined)
   const writesAsOne = !hasActions && ctes.some((cte) => cte.modifies)
+  // PostgreSQL promises no order for those that nobody reads, and runs the last first. Programs rely on that where a DELETE is to
+  // make room, and on the written order here: with DELETEs first, both work.
+  const isDelete = (at: number): number => Number(writesAsOne && deletes(ctes[at]!.plan))
+  const leftOver = [...ctes.keys()].sort((a, b) => isDelete(b) - isDelete(a))
   return {
     *run(x) {
       const endings = writesAsOne ? collectEndings(x) : undefined
@@ -48,7 +52,7 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
           txn.hideFrom(txn.written)
         }
         yield* body.run(x)
-        for (let i = 0; i < ctes.length; i++) {
+        for (const i of leftOver) {
           if (!ctes[i]!.modifies || ctes[i]!.isFirst === true) continue
           if (ctes[i]!.isFirst === false) txn.hideFrom(txn.written)
           yield* finish(x, ctes[i]!, replays[i]!)
@@ -61,6 +65,8 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
     },
   }
 }
+
+const deletes = (plan: Plan): boolean => (plan.kind === 'with' ? deletes(plan.body) : plan.kind === 'delete')
 
 /** What a rule's SELECT has given. */
 export interface Shown {

@@ -16,9 +16,11 @@ import type { Plan } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
 import { ExpressionList, mapChildren, mapTree, raiseExpression, sameExpression } from '../plan/walk.ts'
 import type { CallContext } from '../types/function.ts'
+import { OID } from '../types/oids.ts'
 import type { Peek, Tester } from './estimate.ts'
 import { type Layout, layoutOf } from './layout.ts'
 import { groupAlternatives } from './long-or.ts'
+import { passSlots } from './outer.ts'
 import { isRepeatable } from './repeatable.ts'
 import type { Rule } from './rules.ts'
 
@@ -78,6 +80,7 @@ export interface OuterParam {
 interface PlannedSubquery {
   readonly child: Level
   readonly plan: Plan
+  forRun?: Plan
   /** Its number in EXPLAIN, given when first asked for. */
   number(): number
 }
@@ -117,6 +120,8 @@ export class Level {
   rankedRows: number | undefined
   /** For the enclosing level: the order in which the plan gives its rows. */
   outputOrder: readonly OutputKey[] = []
+  /** A value that is a new object in each run of this level: answers that are kept go by it. */
+  run: OuterParam | undefined
   readonly #planSubquery: (level: Level, query: Query) => Plan
   readonly #assignedRows: AssignedRow[] = []
   readonly #planned = new Map<Query, PlannedSubquery>()
@@ -224,12 +229,17 @@ export class Level {
           break
         case 'subquery': {
           const item = node.link.kind === 'scalar' && node.link.item !== undefined ? this.#itemOf(node) : undefined
-          const { child, plan, number } = this.planOnce(item?.first.query ?? node.query, node.link)
+          const planned = this.planOnce(item?.first.query ?? node.query, node.link)
+          const { child, number } = planned
+          const forRun = this.#onceInRun(node, planned)
+          const plan = forRun ?? planned.plan
           const link =
             node.link.kind === 'any' || node.link.kind === 'all'
               ? { ...node.link, left: node.link.left.map(visit) }
               : node.link
-          const params = child.params.map((param) => ({ slot: param.slot, expression: visit(param.expression) }))
+          const params = forRun
+            ? []
+            : child.params.map((param) => ({ slot: param.slot, expression: visit(param.expression) }))
           return {
             kind: 'subplan',
             link,
@@ -248,6 +258,25 @@ export class Level {
       return groupAlternatives(this.shared, mapChildren(node, visit))
     }
     return visit(e)
+  }
+
+  /**
+   * A volatile subquery that reads only queries further out has one answer for all rows of this one, and another in its next run.
+   * Undefined for other subqueries.
+   */
+  #onceInRun({ query }: Subquery, planned: PlannedSubquery): Plan | undefined {
+    if (planned.forRun !== undefined) return planned.forRun
+    const { params } = planned.child
+    const isOfRow = ({ expression: e }: OuterParam): boolean => !('level' in e) || e.level === 0
+    if (params.length === 0 || params.some(isOfRow) || isRepeatable(this.shared.catalog, query, true)) return undefined
+    const passed = params.map(({ slot, expression }) => ({ slot, expression: this.lower(expression, layoutOf([])) }))
+    const record = { type: OID.record, typmod: -1 }
+    this.run ??= {
+      slot: this.newSlot(),
+      expression: { kind: 'row', fields: [passed[0]!.expression], names: ['f1'], ...record },
+    }
+    const watched = { slot: this.newSlot(), expression: { kind: 'outer', slot: this.run.slot, ...record } } as const
+    return (planned.forRun = passSlots(planned.plan, [...passed, watched]))
   }
 
   /** One plan and one slot for all columns of `SET (a, b) = (SELECT …)`. */

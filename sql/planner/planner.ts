@@ -18,6 +18,7 @@ import type { CallContext } from '../types/function.ts'
 import type { Peek, Tester } from './estimate.ts'
 import { Level, type Shared, type TableSizes } from './level.ts'
 import { planModify } from './modify.ts'
+import { passSlots } from './outer.ts'
 import { planSelect } from './select/select.ts'
 import { withCtesInlined } from './subqueries/inline-ctes.ts'
 
@@ -82,5 +83,7 @@ function tableLocks({ reads, writes, rowLocks, memberLocks }: Shared): TableLock
 
 function planQuery(level: Level, given: Query): Plan {
   const query = withCtesInlined(level, given)
-  return query.command === 'select' ? planSelect(level, query, planQuery) : planModify(level, query, planQuery)
+  if (query.command !== 'select') return planModify(level, query, planQuery)
+  const rows = planSelect(level, query, planQuery)
+  return level.run === undefined ? rows : passSlots(rows, [level.run])
 }

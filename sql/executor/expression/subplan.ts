@@ -5,7 +5,7 @@
  */
 
 import { hashAlike, isLooseRow, namedRow } from '../../catalog/types/collations.ts'
-import { commonCollation } from '../../plan/collation.ts'
+import { collationOf, commonCollation } from '../../plan/collation.ts'
 import type { SubqueryLink } from '../../plan/expression.ts'
 import type { Plan, SubplanExpression } from '../../plan/plan.ts'
 import { Calls } from '../../types/calls.ts'
@@ -64,7 +64,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
     keeping() {
       return (keeping ??= keepingRows(plan, this.operator()))
     },
-    name: isInitPlan(e) ? nameOf(e) : {},
+    name: e.params.length === 0 ? nameOf(e) : {},
     watched,
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
@@ -74,11 +74,14 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
 /** It has one value for all rows. */
 export const isInitPlan = ({ params, link }: SubplanExpression): boolean => params.length === 0 && !('left' in link)
 
-const names = new WeakMap<Plan, object>()
+const names = new WeakMap<Plan, Map<string, object>>()
 
 /** It may stand in several places, and has one answer: in each partition's scan, and where a changed row is asked again. */
-function nameOf({ plan }: SubplanExpression): object {
-  return names.get(plan) ?? names.set(plan, {}).get(plan)!
+function nameOf({ plan, link }: SubplanExpression): object {
+  // The rows of ANY and ALL are kept as they are compared.
+  const use = 'left' in link ? `${link.kind} ${link.operators} ${link.left.map((e) => [e.type, collationOf(e)])}` : ''
+  const known = names.get(plan) ?? names.set(plan, new Map()).get(plan)!
+  return known.get(use) ?? known.set(use, {}).get(use)!
 }
 
 /** Whether asking would only look an answer up. */

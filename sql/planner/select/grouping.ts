@@ -10,6 +10,7 @@ import { COST } from '../estimate.ts'
 import { cheapest, type JoinContext } from '../join/join-pair.ts'
 import type { Level, Shared } from '../level.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
+import { isRepeatable } from '../repeatable.ts'
 import { extremeRows } from '../scan/extremes.ts'
 import { ComputedBelow } from './computed-below.ts'
 import { limitOf, ordersOf, withTiesSorted } from './order.ts'
@@ -224,8 +225,12 @@ export function aggregatePath(
   const { groupings } = found
   const aggregates = found.aggregates.all as Aggregate[]
   const carried = found.carried.all
-  if (keys.length + aggregates.length + carried.length === 0 && sets === undefined) {
-    // Nothing of the input is asked for: one group, whatever there is.
+  if (
+    keys.length + aggregates.length + carried.length === 0 &&
+    sets === undefined &&
+    isRepeatable(level.shared.catalog, query.relations)
+  ) {
+    // Nothing of the input is asked for, and reading it has no effect: one group, whatever there is.
     return pathOf({ kind: 'result', targets: [], filter: undefined }, [], 1, 0, COST.row, path.relations)
   }
   const below = new ComputedBelow(level, path)
