@@ -52,6 +52,7 @@ export const RULES = [
   'order-of-lists', // … and the order of a, b where a IN (1, 2) (scan.ts)
   'order-from-subquery', // a subquery's order is known outside of it (subquery.ts)
   'order-into-subqueries', // with LIMIT, a subquery is asked for the order, and the branches of a UNION ALL are merged (subquery.ts)
+  'limit-into-subqueries', // LIMIT over a sorted subquery holds inside it too (limit-inside.ts)
   'sort-ties-only', // with LIMIT, an index gives the first keys, and only rows equal in them are sorted, also below groups (order.ts)
   'limit-below-windows', // windows get only the rows that LIMIT takes, and those that they look at (window-limit.ts)
   'order-below-sets', // with LIMIT, rows are in order before the select list's sets are spread out (select.ts)

@@ -22,7 +22,7 @@ import { cheapest, isNearest } from '../join/join-pair.ts'
 import { isKey } from '../join/partition-wise.ts'
 import { layoutOf, ROW_KEY } from '../layout.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
-import { cheapestFor, sortKeys, sortPath } from '../select/order.ts'
+import { cheapestFor, sortKeys, sortPath, withTiesSorted } from '../select/order.ts'
 import { keptByConstants, partitionTests, pruningOf } from './prune.ts'
 import { entriesOf, type ScanRequest, tablePaths } from './scan.ts'
 import { vectorPaths } from './vector.ts'
@@ -81,8 +81,14 @@ export function familyPaths(r: ScanRequest): Path[] | undefined {
   const offered = [appendPath(ways.map(cheapest), about(oids))]
   if (nearest !== undefined && found.some(({ searches }) => searches.length > 0))
     offered.push(...mergedSearches(r, found, about(oids), nearest))
-  if (order === undefined || !ways.flat().some((path) => satisfies(path.order, order.order))) return offered
-  const inputs = ways.map((paths) =>
+  if (order === undefined) return offered
+  const inOrder = (path: Path): Path =>
+    order.rows === undefined || satisfies(path.order, order.order)
+      ? path
+      : (withTiesSorted(r.level, path, order.order) ?? path)
+  const ordered = ways.map((paths) => paths.map(inOrder))
+  if (!ordered.flat().some((path) => satisfies(path.order, order.order))) return offered
+  const inputs = ordered.map((paths) =>
     sortPath(
       r.level,
       cheapestFor(r.level, paths, order.order, order.rows),
@@ -224,12 +230,19 @@ function memberPaths(
     })
     return { ...arranged(path, entries, places), order }
   }
+  /** As far as it is by the parent's plain columns. */
+  const inParent = ([key, ...rest]: readonly Order[]): Order[] => {
+    const e = key?.expression
+    const column =
+      e?.kind === 'var' && e.level === 0 && e.relation === at && e.column > 0 ? columns.indexOf(e.column) : -1
+    return e?.kind === 'var' && column > 0 ? [{ ...key!, expression: { ...e, column } }, ...inParent(rest)] : []
+  }
   const exact = tablePaths(request)
   const searches = vectorPaths({ ...request, order: movedOrder(nearest) }, exact.slice(1), true)
   return {
     exact: exact.map((path) => {
       const isOrdered = request.order !== undefined && satisfies(path.order, request.order.order)
-      return asParent(path, isOrdered ? r.order!.order : isSame ? path.order : [])
+      return asParent(path, isOrdered ? r.order!.order : isSame ? path.order : inParent(path.order))
     }),
     searches: searches.map((path) => asParent(path, nearest!.order.slice(0, 1))),
   }

@@ -19,6 +19,7 @@ import { passSlots } from '../outer.ts'
 import type { Path } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { rankBoundOf } from '../select/group-top.ts'
+import type { LimitInside } from '../subqueries/limit-inside.ts'
 import { inOrder, pushConditions, withoutUnused } from '../subqueries/pushdown.ts'
 import { entriesOf, type ScanRequest } from './scan.ts'
 
@@ -41,10 +42,12 @@ export class Subqueries {
   readonly #planned = new Map<number, Derived[]>()
   readonly #planQuery: QueryPlanner
   readonly #dropsColumns: boolean
+  readonly #limited: LimitInside | undefined
   readonly #firstRows: number | undefined
 
   /** `firstRows`: the query has one relation, and wants so many of its rows as they come. */
-  constructor(query: Query, planQuery: QueryPlanner, firstRows: number | undefined) {
+  constructor(query: Query, planQuery: QueryPlanner, firstRows?: number, limited?: LimitInside) {
+    this.#limited = limited
     this.#firstRows = firstRows
     this.#planQuery = planQuery
     // What a statement changes or locks may be asked for more than its query shows.
@@ -85,7 +88,11 @@ export class Subqueries {
   #plan(r: ScanRequest, conditions: readonly Expression[], order: readonly OrderKey[]): Derived {
     const { level, relation } = r
     const child = level.child()
-    const { query, rest } = pushConditions(level, queryOf(r), relation, conditions)
+    const { query: pushed, rest } = pushConditions(level, queryOf(r), relation, conditions)
+    const limited = this.#limited?.relation === relation && rest.length + order.length === 0 ? this.#limited : undefined
+    const query = limited?.conditions.every((e) => conditions.includes(e))
+      ? { ...pushed, limit: limited.limit }
+      : pushed
     const ownRest = rest.filter((e) => readsOnly(e, relation))
     child.rankBound = rankBoundOf(level, query, ownRest)
     if (order.length > 0) child.rowsWanted = r.order?.rows

@@ -42,6 +42,7 @@ import { columnsUsed } from '../scan/used.ts'
 import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { hashingPays } from '../subqueries/hash-or-probe.ts'
+import { limitInside } from '../subqueries/limit-inside.ts'
 import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
@@ -115,7 +116,10 @@ export function planRows(
     return columnsUsed({ ...query, where: undefined }, [extra, asked, partsOf(semis, without)], but)
   }
   const used = usedBut(undefined, [])
-  const subqueries = new Subqueries(query, planQuery, semis.length === 0 ? firstRowsOfOne(level, query) : undefined)
+  const showsRows = semis.length === 0 && !isGrouped(query) && isPlainRows(query)
+  const subqueries = showsRows
+    ? new Subqueries(query, planQuery, firstRowsOfOne(level, query), limitInside(level, query, conditions))
+    : new Subqueries(query, planQuery)
   const rows = new Map<Expression, Expression>()
   const isInOrder = preferredOrder(level, query)
   const prefers = isInOrder && ((order: readonly Order[]) => order.length > 0 && isInOrder(order))
@@ -428,10 +432,15 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
     query.setOperation !== undefined
   )
     return undefined
-  if (isGrouped(query)) return undefined
   const wanted = { order: ordersOf(query), withTies: query.withTies, rows: limitOf(level, query) }
-  if (isPlainRows(query)) return { ...wanted, ...lowerLimit(level, query) }
   const open = { limit: undefined, offset: undefined }
+  if (isGrouped(query) || query.distinct.kind !== 'none') {
+    // A table offers its indexes' orders unasked; partitions are merged only on request.
+    const isOfTable = ({ expression: e }: Order): boolean =>
+      e.kind === 'var' && e.level === 0 && query.relations[e.relation]?.kind === 'table'
+    return wanted.rows !== undefined && wanted.order.every(isOfTable) ? { ...wanted, ...open } : undefined
+  }
+  if (isPlainRows(query)) return { ...wanted, ...lowerLimit(level, query) }
   if (spreadsFirstRows(level, query)) return { ...wanted, ...open }
   const first = rowsForWindows(level, query)
   if (first === undefined) return undefined
@@ -443,7 +452,7 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
 function firstRowsOfOne(level: Level, query: Query): number | undefined {
   const { applies, enabled } = level.shared
   if (query.from.length !== 1 || query.from[0]!.kind !== 'relation' || query.orderBy.length > 0) return undefined
-  if (isGrouped(query) || !isPlainRows(query) || !enabled('enable_seqscan')) return undefined
+  if (!enabled('enable_seqscan')) return undefined
   return applies('order-into-subqueries') ? limitOf(level, query) : undefined
 }
 

@@ -43,7 +43,8 @@ export function rowsForWindows(level: Level, query: Query): FirstRows | undefine
 /** Where one order serves all windows and ORDER BY, and no call looks further than a known distance. */
 function nearRows(level: Level, query: Query, limit: Expression): FirstRows | undefined {
   const { windows } = query
-  const orders = [ordersOf(query), ...windows.map(keysOf)]
+  const isByRank = isSortedByRank(level, query)
+  const orders = [isByRank ? [] : ordersOf(query), ...windows.map(keysOf)]
   const order = orders.reduce((longest, each) => (each.length > longest.length ? each : longest))
   if (!orders.every((each) => satisfies(order, each))) return undefined
   if (order.some((key) => some(key.expression, (e) => e.kind === 'window'))) return undefined
@@ -57,7 +58,18 @@ function nearRows(level: Level, query: Query, limit: Expression): FirstRows | un
   const isSortedOnce = order.every(
     ({ expression: e }, at) => e.kind !== 'const' && order.findIndex((key) => sameExpression(key.expression, e)) === at,
   )
-  return ahead > 0 && isSortedOnce ? { ...first, ahead } : undefined
+  return ahead > 0 && isSortedOnce && !isByRank ? { ...first, ahead } : undefined
+}
+
+/** ORDER BY the rank among all rows is the window's own order. */
+function isSortedByRank(level: Level, query: Query): boolean {
+  const [key, further] = ordersOf(query)
+  if (key?.expression.kind !== 'window' || key.descending || further !== undefined) return false
+  return (
+    RANKS.has(sourceOf(level, key.expression)) &&
+    query.windows.length === 1 &&
+    query.windows[0]!.partitionBy.length === 0
+  )
 }
 
 /** No call looks beyond its partition: by the keys with which every PARTITION BY begins, and ORDER BY too. */

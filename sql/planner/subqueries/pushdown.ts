@@ -101,7 +101,7 @@ export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefi
     const own = query.orderBy[at]
     return own?.target === target && own.descending === descending && own.nullsFirst === nullsFirst
   }
-  if (query.orderBy.length > 0) return query.distinct.kind === 'on' && keys.every(isOwn) ? query : undefined
+  if (query.orderBy.length > 0) return keys.every(isOwn) ? query : undefined
   if (query.distinct.kind === 'on' || query.hasSetReturning || query.windows.length > 0) return undefined
   return { ...query, orderBy: keys }
 }
