@@ -5,7 +5,7 @@ import { containers } from '../containers.ts'
 import { type BindContext, errorAt, located, routineParameter } from '../context.ts'
 import { findItem, missingItem, raise, type Scope } from '../scope.ts'
 import { meantColumn } from '../senses.ts'
-import { expandRow, rowVariable, type StarColumn } from './row.ts'
+import { expandRow, type StarColumn } from './row.ts'
 import { namesOf } from './typename.ts'
 
 /** A list in which `t.*` stands for its columns: of ROW() and VALUES. */
@@ -57,8 +57,6 @@ function starColumns(b: BindContext, scope: Scope, star: Star): StarColumn[] {
   if (star.expression !== undefined)
     return expandRow(b, containers().expression(b, scope, star.expression), star.location)
   if (star.qualifier.length > 0) {
-    const preferred = b.variables?.conflict === 'use_variable' ? rowVariable(b, star.qualifier) : undefined
-    if (preferred !== undefined) return expandRow(b, preferred, star.location)
     const alias = star.qualifier.at(-1)!
     const found = findItem(b, scope, star.qualifier.at(-2), alias, star.location)
     const variable =

@@ -5,17 +5,15 @@
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { FromItem, Relation } from '../../plan/query.ts'
+import type { FromItem } from '../../plan/query.ts'
 import { some, withoutTextLabel } from '../../plan/walk.ts'
 import {
-  collectRelations,
   conjunction,
   conjuncts,
   inOrderOfWork,
   isVolatile,
   rejectsNulls,
   relationsIn,
-  relationsInQuery,
   runsForEachRow,
 } from '../conditions.ts'
 import { COST, DISABLED } from '../estimate.ts'
@@ -38,6 +36,7 @@ import {
   union,
   within,
 } from './join-pair.ts'
+import { hasLateralEffects, lateralNeeds } from './laterals.ts'
 import { linkedBySemis, type SemiInner, type SemiJoin, semiJoin, semisFirst } from './semijoin.ts'
 import { onlyRelation } from './unused-joins.ts'
 
@@ -104,6 +103,11 @@ function joinWithSemis(
   pooled: readonly Expression[],
   inners: readonly SemiInner[],
 ): Path[] {
+  const guarded =
+    inners.length > 0 &&
+    members.some(({ relations }) => hasEffects(c, relations)) &&
+    semisFirst(c, members, inners, true)
+  if (guarded) return joinPool(c, guarded.members, pooled, guarded.rest)
   const last = joinPool(c, members, pooled, inners)
   const after = [
     ...last,
@@ -195,20 +199,6 @@ function baseMember(c: JoinContext, relation: number, guards: readonly Expressio
 
 const sameList = (x: readonly unknown[], y: readonly unknown[]): boolean =>
   x === y || (x.length === y.length && x.every((each, i) => each === y[i]))
-
-const needsKnown = new WeakMap<Relation, ReadonlySet<number>>()
-/** Other relations of this level that a relation's own definition reads. */
-function lateralNeeds(relation: Relation, self: number): ReadonlySet<number> {
-  const known = needsKnown.get(relation)
-  if (known !== undefined) return known
-  const needs = new Set<number>()
-  if (relation.kind === 'function') for (const source of relation.calls) collectRelations(source.call, needs)
-  else if (relation.kind === 'values') for (const row of relation.rows) for (const e of row) collectRelations(e, needs)
-  else if (relation.kind === 'subquery') relationsInQuery(relation.query, needs)
-  needs.delete(self)
-  needsKnown.set(relation, needs)
-  return needs
-}
 
 /** What an item reads of relations that are not inside it: laterally, or in the conditions of its joins. */
 export function needsOf(
@@ -304,8 +294,11 @@ function outerJoin(
   }
   const outerReach = union(outerSet, available)
   const innerReach = union(innerSet, available)
+  const sparesLateral = (e: Expression): boolean =>
+    hasEffects(c, union(left, right)) ||
+    (needsOf(c, innerItem, innerSet).size > 0 && !runsForEachRow(e) && isRepeatable(c.level.shared.catalog, e, true))
   const goesDown = (e: Expression): boolean =>
-    within(e, outerReach) && (!isVolatile(c.level, e) || isKeyByAnswer(c, e, available))
+    within(e, outerReach) && (!isVolatile(c.level, e) || isKeyByAnswer(c, e, available) || sparesLateral(e))
   const down = type === 'left' ? above.filter(goesDown) : []
   const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
   const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
@@ -410,20 +403,20 @@ function sideMember(
 
 function joinPool(
   c: JoinContext,
-  members: readonly Member[],
+  pooled: readonly Member[],
   given: readonly Expression[],
   semis: readonly SemiInner[],
   available: ReadonlySet<number> = NONE,
   slotOf: (e: Expression) => Expression = noSlots,
 ): Path[] {
-  const reach = new Set([...available, ...members.flatMap(({ relations }) => [...relations])])
+  const reach = new Set([...available, ...pooled.flatMap(({ relations }) => [...relations])])
   // It would be left out without a word.
   invariant(
     given.every((e) => within(e, reach)),
     'a condition reads a relation that is not joined',
   )
-  const conditions = members.length < 2 || members.length > POOL_MEMBERS_MAX ? given : withDerived(c, given, members)
-  if (members.length === 0) {
+  const conditions = pooled.length < 2 || pooled.length > POOL_MEMBERS_MAX ? given : withDerived(c, given, pooled)
+  if (pooled.length === 0) {
     const result = pathOf(
       {
         kind: 'result',
@@ -440,7 +433,10 @@ function joinPool(
   }
   // Constant conditions are checked at the top; those of one member inside it.
   const floating = conditions.filter((e) => within(e, available))
-  const volatile = conditions.filter((e) => !floating.includes(e) && relationsIn(e).size > 0 && isVolatileCall(c, e))
+  let volatile = conditions.filter((e) => !floating.includes(e) && relationsIn(e).size > 0 && isVolatileCall(c, e))
+  const isGuarding = volatile.length > 0 && pooled.some(({ relations }) => hasEffects(c, relations))
+  const members = isGuarding ? pooled.map((member) => askingVolatile(c, member)) : pooled
+  if (isGuarding) volatile = []
   // A subquery locks rows only for those that have passed the other conditions.
   if (volatile.length > 0)
     volatile.push(...conditions.filter((e) => !floating.includes(e) && !volatile.includes(e) && locksRows(e)))
@@ -481,6 +477,20 @@ function joinPool(
   const once = floating.filter((e) => asksOnce && isRepeatable(catalog, e))
   const each = [...floating.filter((e) => !once.includes(e)), ...volatile]
   return paths.map((path) => filtered(c, filtered(c, path, each, slotOf), once, slotOf, true))
+}
+
+const hasEffects = (c: JoinContext, among: ReadonlySet<number>): boolean =>
+  hasLateralEffects(c.level.shared.catalog, c.relations, among)
+
+/** The member takes volatile conditions too, and asks them last. An outer join hands them on to what comes before its effects. */
+function askingVolatile(c: JoinContext, member: Member): Member {
+  if (member.relations.size > 1 && hasEffects(c, member.relations)) return member
+  const paths: Member['paths'] = (conditions, available, slotOf) => {
+    const last = conditions.filter((e) => isVolatileCall(c, e) || locksRows(e))
+    const first = conditions.filter((e) => !last.includes(e))
+    return member.paths(first, available, slotOf).map((path) => filtered(c, path, last, slotOf))
+  }
+  return { ...member, paths }
 }
 
 const locksRows = (e: Expression): boolean =>

@@ -73,10 +73,9 @@ export function semiJoin(
 }
 
 /** The members, each joined with the subqueries that ask about it alone, and the other subqueries. Undefined: there are no such. */
-export function semisFirst(c: JoinContext, members: readonly Member[], semis: readonly SemiInner[]) {
+export function semisFirst(c: JoinContext, members: readonly Member[], semis: readonly SemiInner[], isNeeded = false) {
   const { catalog, applies } = c.level.shared
-  if (semis.length === 0 || !applies('semijoin-first')) return undefined
-  if (!hasLargeTable(c)) return undefined
+  if (!isNeeded && (semis.length === 0 || !applies('semijoin-first') || !hasLargeTable(c))) return undefined
   const rest = new Set(semis)
   const joined = members.map((member) => {
     const own = [...rest].filter(
@@ -84,7 +83,7 @@ export function semisFirst(c: JoinContext, members: readonly Member[], semis: re
         member.needs.size === 0 &&
         semi.between.some((e) => reads(e, member.relations)) &&
         semi.between.every((e) => within(e, union(member.relations, semi.member.relations))) &&
-        isRepeatable(catalog, semi.between),
+        (isNeeded || isRepeatable(catalog, semi.between)),
     )
     for (const semi of own) rest.delete(semi)
     return own.length === 0 ? member : withSemis(c, member, own)

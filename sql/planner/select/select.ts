@@ -438,7 +438,9 @@ function wantedOrder(level: Level, query: Query): WantedOrder | undefined {
     // A table offers its indexes' orders unasked; partitions are merged only on request.
     const isOfTable = ({ expression: e }: Order): boolean =>
       e.kind === 'var' && e.level === 0 && query.relations[e.relation]?.kind === 'table'
-    return wanted.rows !== undefined && wanted.order.every(isOfTable) ? { ...wanted, ...open } : undefined
+    return wanted.rows !== undefined && query.having === undefined && wanted.order.every(isOfTable)
+      ? { ...wanted, ...open }
+      : undefined
   }
   if (isPlainRows(query)) return { ...wanted, ...lowerLimit(level, query) }
   if (spreadsFirstRows(level, query)) return { ...wanted, ...open }

@@ -39,6 +39,7 @@ import {
 } from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
 import { within } from '../join/join-pair.ts'
+import { hasLateralEffects, inOuterJoins, lateralNeeds } from '../join/laterals.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
@@ -438,6 +439,15 @@ export function pullUpSublinks(
 ): { readonly query: Query; readonly conditions: Expression[]; readonly semis: SemiJoin[] } {
   const { applies } = level.shared
   let current = query
+  const hasEffects = (among: Iterable<number>): boolean =>
+    hasLateralEffects(level.shared.catalog, query.relations, among)
+  /** A semijoin comes ahead of a LATERAL's effects only where it asks about one plain relation, and no outer join is in the way. */
+  const comesTooLate = (e: Expression): boolean => {
+    const reads = [...relationsIn(e)]
+    if (!hasEffects(query.relations.keys()) || reads.some((at) => at >= query.relations.length)) return false
+    const isPlain = reads.length === 1 && lateralNeeds(query.relations[reads[0]!]!, reads[0]!).size === 0
+    return !isPlain || hasEffects(query.from.flatMap((item) => inOuterJoins(item)))
+  }
   /** Gives the conditions that stay what they are. `mayJoin` says which need not. */
   const sort = (given: readonly Expression[], semis: SemiJoin[], mayJoin = (_: Expression) => true): Expression[] => {
     const conditions: Expression[] = []
@@ -446,7 +456,7 @@ export function pullUpSublinks(
       const e = waiting.pop()!
       const anti = e.kind === 'not' && e.arg.kind === 'subquery'
       const link = e.kind === 'subquery' ? e : anti ? e.arg : undefined
-      const isLink = link?.kind === 'subquery' && applies('sublinks-to-joins') && mayJoin(e)
+      const isLink = link?.kind === 'subquery' && applies('sublinks-to-joins') && mayJoin(e) && !comesTooLate(e)
       const semi = isLink ? toJoin(level, current, link, anti) : undefined
       if (semi === undefined) {
         conditions.push(e)
