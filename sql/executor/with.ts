@@ -31,9 +31,11 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
   const body = env.compilePlan(plan.body, env)
   const hasActions = ctes.some((cte) => cte.isFirst !== undefined)
   const writesAsOne = !hasActions && ctes.some((cte) => cte.modifies)
-  // PostgreSQL promises no order for those that nobody reads, and runs the last first. Programs rely on that where a DELETE is to
-  // make room, and on the written order here: with DELETEs first, both work.
-  const isDelete = (at: number): number => Number(writesAsOne && deletes(ctes[at]!.plan))
+  // PostgreSQL promises no order for those that nobody reads, and runs the last first. Programs rely on that where a DELETE makes
+  // room for an INSERT, and on the written order here: with DELETEs first, both work. Where rows are updated the written order stays.
+  const changes = ctes.map((cte) => changeOf(cte.plan))
+  const isDelete = (at: number): number =>
+    Number(writesAsOne && !changes.some(updates) && changes[at]!.kind === 'delete')
   const leftOver = [...ctes.keys()].sort((a, b) => isDelete(b) - isDelete(a))
   return {
     *run(x) {
@@ -66,7 +68,9 @@ export function compileWith(plan: Of<'with'>, env: CompileEnv): Operator {
   }
 }
 
-const deletes = (plan: Plan): boolean => (plan.kind === 'with' ? deletes(plan.body) : plan.kind === 'delete')
+const changeOf = (plan: Plan): Plan => (plan.kind === 'with' ? changeOf(plan.body) : plan)
+const updates = (plan: Plan): boolean =>
+  plan.kind === 'update' || plan.kind === 'merge' || (plan.kind === 'insert' && plan.conflict.kind === 'update')
 
 /** What a rule's SELECT has given. */
 export interface Shown {

@@ -87,13 +87,11 @@ function findColumnReference(
       if (column !== undefined) return column
       const item = findItem(b, scope, undefined, name, node.location)
       if (item !== undefined) return wholeRow(item.item, item.level)
-      const system = systemColumn(b, scope, (each) => !each.isJoined, name, node.location)
-      if (system !== undefined) return system
-      const parameter = routineParameter(b, undefined, name) ?? otherwise?.()
-      if (parameter !== undefined) return parameter
-      // Unlike in PostgreSQL, a name that means nothing else may be a system column of a joined table.
-      const joined = systemColumn(b, scope, () => true, name, node.location)
-      if (joined !== undefined) return joined
+      // Unlike in PostgreSQL, the system columns of joined tables are in sight too. They give way to parameters and variables.
+      const hasSystem = systemColumn(b, scope, (each) => !each.isJoined, name, node.location) !== undefined
+      const parameter = hasSystem ? undefined : (routineParameter(b, undefined, name) ?? otherwise?.())
+      const found = parameter ?? systemColumn(b, scope, () => true, name, node.location)
+      if (found !== undefined) return found
       throw missingColumn(b, scope, undefined, name, node.location)
     }
     case 2:

@@ -461,7 +461,6 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
   const rowType =
     calls.length === 1 &&
     calls[0]!.composite &&
-    !ordinality &&
     b.catalog.typeRow(b.catalog.baseType(calls[0]!.call.type))?.kind === 'c'
       ? calls[0]!.call.type
       : oid(0)

@@ -38,7 +38,7 @@ import {
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
 import { exclusionCheck, isAlone, uniqueCheck } from './late-checks.ts'
 import { CHANGED, changedByTrigger, type NotYet, TableRun } from './modify-rows.ts'
-import { constraintOf, type IndexWriter, sameImage, sameValue, type TableWriter, tableWriter } from './modify-table.ts'
+import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
 import { endingsOf } from './statement-end.ts'
@@ -143,7 +143,7 @@ export class ForeignQueue {
       const fk = this.#foreignKey(writer.table, constraint)
       // PostgreSQL looks for the parent again whenever a row's last version is the transaction's own. Only then can a
       // deferred check be waiting, which no longer finds a row whose key has changed.
-      if (isOwn || fk.childPositions.some((at, i) => !sameValue(writer, constraint.columns[i]!, old[at]!, row[at]!)))
+      if (isOwn || fk.childPositions.some((at, i) => !sameImage(writer, constraint.columns[i]!, old[at]!, row[at]!)))
         this.#child(writer, constraint, newKey, row)
     }
   }

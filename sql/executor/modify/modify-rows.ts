@@ -63,7 +63,11 @@ export function outlastAny(txn: Txn, keys: readonly Key[]): Promise<unknown> | u
   return undefined
 }
 
-const hasAny = (set: ReadonlySet<number>, some: readonly number[]): boolean => some.some((each) => set.has(each))
+interface Updating {
+  readonly old: Row
+  /** The columns that SET names. */
+  readonly assigned: ReadonlySet<number>
+}
 
 const CHANGES = { update: 'updated', delete: 'deleted', 'update or delete': 'updated or deleted' } as const
 /** A trigger's own statements have changed the row that the statement is about to change. */
@@ -311,14 +315,15 @@ export class TableRun {
       writer.table.parents !== undefined
   }
 
-  /** `assigned`: the columns that an update sets. What is computed from none of them stays, unless a trigger has had the row. */
-  generate(row: MutableRow, assigned?: ReadonlySet<number>): void {
-    const { generated } = this.writer
+  /** Of an UPDATE, what would come out the same is taken from the old row: parsing a text may be most of its work. */
+  generate(row: MutableRow, update?: Updating): void {
+    const { generated, position: places } = this.writer
     for (let i = 0; i < generated.length; i++) {
-      const { position, attributes } = generated[i]!
-      const isStale =
-        assigned === undefined || this.triggers?.changesRows('update') === true || hasAny(assigned, attributes)
-      if (isStale) row[position] = this.#generated[i]!(row)
+      const { position, attribute, sources } = generated[i]!
+      let stays = update !== undefined && sources !== undefined && !update.assigned.has(attribute)
+      for (const source of stays ? sources! : [])
+        stays &&= !update!.assigned.has(source) && Object.is(update!.old[places[source]!], row[places[source]!])
+      row[position] = stays ? update!.old[position]! : this.#generated[i]!(row)
     }
   }
 
@@ -327,14 +332,9 @@ export class TableRun {
    * with it; policies do not hold for foreign keys' actions, nor views' checks for what ON CONFLICT may leave out.
    * `routed`: its key has led it here.
    */
-  prepare(
-    row: MutableRow,
-    by?: 'inserted' | 'proposed' | 'updated',
-    routed = false,
-    assigned?: ReadonlySet<number>,
-  ): void {
+  prepare(row: MutableRow, by?: 'inserted' | 'proposed' | 'updated', routed = false, update?: Updating): void {
     const { notNull, checks } = this.writer
-    this.generate(row, assigned)
+    this.generate(row, update)
     if (by !== undefined) this.askPolicies?.(by === 'proposed' ? 'inserted' : by, row)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!

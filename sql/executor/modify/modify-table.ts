@@ -27,7 +27,7 @@ import { Derived } from '../../catalog/derived.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { forEachChild, mapChildren } from '../../plan/walk.ts'
+import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { imageOf } from '../../types/record/record.ts'
 import type { Value } from '../../types/value.ts'
@@ -83,11 +83,12 @@ export interface TableWriter {
       }
     | undefined
   readonly indexes: readonly IndexWriter[]
-  /** `attributes`: of the column itself, and of those that it is computed from. */
+  /** `sources`: the columns that it is computed from; undefined where the same values may come to give another result. */
   readonly generated: readonly {
     readonly position: number
     readonly value: Compiled<Value>
-    readonly attributes: readonly number[]
+    readonly attribute: number
+    readonly sources: readonly number[] | undefined
   }[]
   readonly notNull: readonly { readonly position: number; readonly column: ColumnRow }[]
   readonly checks: readonly { readonly constraint: ConstraintRow; readonly holds: Compiled<Value> }[]
@@ -152,7 +153,8 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
             {
               position: i,
               value: compileValue(overRow(column.default, table), env),
-              attributes: [column.number, ...attributesIn(column.default, table)],
+              attribute: column.number,
+              sources: canBeRedefined(catalog, column.default) ? undefined : attributesIn(column.default, table),
             },
           ],
     ),
@@ -262,6 +264,21 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
       exclusionOperator(catalog, info, operator, i),
     ),
   }
+}
+
+/** By a user's function, type or text search configuration, or by a setting. Any UPDATE brings such a column up to date. */
+function canBeRedefined(catalog: Catalog, e: Expression): boolean {
+  const hasOwnSearch = [...catalog.ownAll('search-configuration'), ...catalog.ownAll('search-dictionary')].length > 0
+  const isOpen = (fn: Oid): boolean =>
+    catalog.own('function', fn) !== undefined || catalog.function(fn)?.volatility !== 'i'
+  return (
+    hasOwnSearch ||
+    some(
+      e,
+      (node) =>
+        node.kind === 'coerce-io' || node.type >= FIRST_USER_OID || ('function' in node && isOpen(node.function)),
+    )
+  )
 }
 
 function attributesIn(e: Expression, table: RelationRow): number[] {

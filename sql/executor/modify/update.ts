@@ -153,7 +153,7 @@ function* updated(update: Update, x: Execution): Steps {
               break
             }
           } else {
-            at.prepare(next, 'updated', false, assigned)
+            at.prepare(next, 'updated', false, { old, assigned })
             let wait = at.update(key, old, next, isNewest)
             for (; wait !== undefined && wait !== CHANGED; wait = at.update(key, old, next, isNewest))
               yield new Pause(wait)

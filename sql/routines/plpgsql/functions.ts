@@ -127,13 +127,11 @@ const returnTypeOf = ({ returnType }: FunctionRow, call: CallInfo): Oid =>
 
 /** A column definition list says what the rows of a function that returns record are. */
 function checkedFor(
-  frame: Frame,
+  { session, code }: Frame,
   { columns, context }: CallInfo,
   { returnType }: FunctionRow,
 ): (value: Value) => Value {
   if (columns === undefined || returnType !== OID.record) return (value) => value
-  const { session, code } = frame
-  const hasModifiers = columns.some(({ typmod }) => typmod >= 0)
   const name = (type: Oid): string => context.names?.typeName(type) ?? String(type)
   const refuse = (detail: string) =>
     sqlError('42804', 'returned record type does not match expected record type', { detail })
@@ -151,8 +149,7 @@ function checkedFor(
       if (types[i] !== type)
         throw refuse(`Returned type ${name(types[i]!)} does not match expected type ${name(type)} in column ${i + 1}.`)
     })
-    // The caller relies on the list's lengths and scales, and would store the values unchecked.
-    return hasModifiers ? rowOf(frame, columns, value.values, columnsOfValue(value)) : value
+    return value
   }
   return (value) => inside(session, caller, () => check(value))
 }

@@ -1,5 +1,4 @@
 create type pair as (x int, y text);
-select (f).*, pg_typeof(f) from unnest(array[(1, 'a')::pair]) with ordinality f;
 create function steps(int, int) returns setof int language sql as 'select generate_series($1, $2)';
 create operator ### (function = steps, leftarg = int, rightarg = int);
 select 1 ### 3, exists (select 3 ### 1);

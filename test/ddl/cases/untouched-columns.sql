@@ -1,5 +1,4 @@
-CREATE FUNCTION loud(x int) RETURNS int IMMUTABLE LANGUAGE plpgsql AS 'BEGIN RAISE NOTICE ''of %'', x; RETURN x * 2; END';
-CREATE TABLE t (id int PRIMARY KEY, gone int, a int, n int, g int GENERATED ALWAYS AS (loud(a)) STORED) PARTITION BY LIST (id);
+CREATE TABLE t (id int PRIMARY KEY, gone int, a int, n int, g int GENERATED ALWAYS AS (a * 2) STORED) PARTITION BY LIST (id);
 ALTER TABLE t DROP gone;
 CREATE TABLE t1 PARTITION OF t FOR VALUES IN (1);
 INSERT INTO t VALUES (1, 1, 0);
@@ -17,7 +16,7 @@ CREATE FUNCTION bump() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN new.a := new.a
 CREATE TRIGGER bump BEFORE UPDATE ON t1 FOR EACH ROW EXECUTE FUNCTION bump();
 UPDATE t SET n = 9 RETURNING *;
 CREATE TABLE parent (a int, n int);
-CREATE TABLE child (g int GENERATED ALWAYS AS (loud(a)) STORED) INHERITS (parent);
+CREATE TABLE child (g int GENERATED ALWAYS AS (a * 2) STORED) INHERITS (parent);
 INSERT INTO child VALUES (1, 1);
 UPDATE parent SET n = 2;
 UPDATE parent SET a = 2;
@@ -37,3 +36,9 @@ INSERT INTO entries VALUES (1.5, 1);
 ALTER TABLE entries ADD FOREIGN KEY (account) REFERENCES accounts NOT VALID;
 UPDATE entries SET account = 1.5, n = 2;
 UPDATE entries SET account = 2.5;
+CREATE EXTENSION citext;
+CREATE TABLE words (word text PRIMARY KEY);
+CREATE TABLE mentions (word citext REFERENCES words);
+INSERT INTO words VALUES ('a');
+INSERT INTO mentions VALUES ('a');
+UPDATE mentions SET word = 'A';

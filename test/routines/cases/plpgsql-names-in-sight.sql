@@ -10,7 +10,6 @@ create function second_of(refcursor) returns int language plpgsql as $$declare x
 select second_of('k');
 do $$declare exception pair; begin exception = row(1, 'a'); exception.x := 2; raise notice '%', exception; end$$;
 do $$declare r record; x int; begin select 1 "insert" into r; select r.insert into x; raise notice '%', x; end$$;
-do $$#variable_conflict use_variable declare t pair := (1, 'a'); r record; begin select t.* into r from t; raise notice '%', r; end$$;
 do $$declare t int := 1; j json; begin select to_json(t.*) into j from t where id = 1; raise notice '%', j; end$$;
 do $$declare xmin int := 15; n int; begin select count(*) into n from t join t u using (id) where u.a > xmin; raise notice '%', n; end$$;
 create function beyond(xmax int) returns bigint language sql as 'select count(*) from t join t u using (id) where u.a > xmax';

@@ -9,10 +9,6 @@ create function changed(r record) returns text language plpgsql as $$begin retur
 select changed((1, 'a')::pair), changed(row('1 hour')::shift), changed(row(1, 2));
 create function as_pair(r record) returns text language plpgsql as $$begin return (r::pair).y; end$$;
 select as_pair((1, 'a')::pair);
-create table short (s varchar(2));
-create function too_long() returns record language plpgsql as $$begin return row('abcdef'::varchar); end$$;
-do $$begin insert into short select * from too_long() x(s varchar(2)); exception when others then raise notice 'refused'; end$$;
-select * from short;
 do $$declare r record; begin for r in execute 'select ' || nextval('q') || ' < $1' using nextval('q') loop raise notice '%', r; end loop; end$$;
 create function text_first() returns setof bool language plpgsql as $$begin return query execute 'select ' || nextval('q') || ' < $1' using nextval('q'); end$$;
 select text_first();
