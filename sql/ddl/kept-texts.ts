@@ -11,13 +11,14 @@ import { type BindContext, bind, bindRuleAction, type MeantColumn, type Mention,
 import { ownersPath } from '../binder/rewrite/rule-context.ts'
 import { bodyStatements } from '../binder/routine-body.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
-import type { Catalog, FunctionRow, RelationRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow, RelationRow, RuleRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { isPrintable, isStandard } from '../catalog/print/routine-text.ts'
 import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
-import type { ObjectAddress } from '../catalog/system-tables/virtual-depend.ts'
+import { type ObjectAddress, references } from '../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../parser/parser.ts'
+import type { Query } from '../plan/query.ts'
 import { routineContext } from '../routines/sql-language.ts'
 import { bindContext } from '../session/statement.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
@@ -41,6 +42,8 @@ import {
 // ── Reading ────────────────────────────────────────────────────────────────────────────────────────────────────
 
 interface Meaning {
+  /** As they were written: no rule is applied, and no view gives way to its table. */
+  readonly queries: readonly Query[]
   readonly names: readonly Named[]
   readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
   readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
@@ -86,15 +89,16 @@ const ROWS: Record<Mention['kind'], (c: Catalog, object: Oid) => { name: string;
 }
 
 /** `b.source` ends with `text`. */
-function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void): Meaning {
+function meaningOf(b: BindContext, text: string, work: (b: BindContext) => Query[]): Meaning {
   const mentions: (Mention | Sense)[] = []
-  work({ ...b, mentions })
+  const queries = work({ ...b, mentions })
   const bytes = Buffer.from(b.source)
   const placed = mentions.map((each) => {
     const before = each.location < 0 ? -1 : bytes.toString('utf8', 0, each.location).length
     return { ...each, at: before - (b.source.length - text.length) }
   })
   return {
+    queries,
     names: placed
       .filter((each) => 'object' in each)
       .filter(({ kind, object }) => ROWS[kind](b.catalog, object) !== undefined)
@@ -108,16 +112,16 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => void)
 function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
   const parsed = parse(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
-  return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) => {
-    for (const { node } of parsed) if (!('NotifyStmt' in node)) bindRuleAction(b, table, node)
-  })
+  return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) =>
+    parsed.flatMap(({ node }) => ('NotifyStmt' in node ? [] : bindRuleAction(b, table, node))),
+  )
 }
 
 function inBody(ddl: Ddl, row: FunctionRow, body: string, reader: Reader = (b) => b): Meaning {
   const { nodes, source } = bodyStatements(body)
-  return meaningOf(reader(routineContext(ddl.session, row, source, row.argTypes)), body, (b) => {
-    for (const node of nodes) bind({ ...b, routine: { ...b.routine!, oid: row.oid } }, node)
-  })
+  return meaningOf(reader(routineContext(ddl.session, row, source, row.argTypes)), body, (b) =>
+    nodes.map((node) => bind({ ...b, routine: { ...b.routine!, oid: row.oid } }, node)),
+  )
 }
 
 // ── Storing ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -177,14 +181,11 @@ export function actionWithSchemas(ddl: Ddl, table: RelationRow, text: string): s
   return qualified(ddl, text, meaning)
 }
 
-/** `bound`: what a statement with the rule in it uses. */
-export function usesOfActions(
-  ddl: Ddl,
-  table: RelationRow,
-  actions: readonly string[],
-  bound: readonly ObjectAddress[],
-): ObjectAddress[] {
+/** What it uses itself: not what lies behind the views that it changes, or in the rules that it sets off. */
+export function usesOfRule(ddl: Ddl, table: RelationRow, { actions, when }: RuleRow): ObjectAddress[] {
   const meanings = actions.map((text) => inAction(ddl, table, text))
+  const trees = [when, meanings.map(({ queries }) => queries)]
+  const bound = references(ddl.editor, trees, undefined).filter(({ object }) => object !== table.oid)
   return withNamed(bound, meanings).filter(({ object, sub }) => object !== table.oid || sub !== 0)
 }
 

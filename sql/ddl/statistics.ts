@@ -202,8 +202,7 @@ function findWhere(ddl: Ddl, fits: (object: StatisticsObjectRow) => boolean): Fo
   }
   return undefined
 }
-export const statisticsOf = (ddl: Ddl, object: Oid): FoundStatistics | undefined =>
-  findWhere(ddl, (each) => each.oid === object)
+
 const statisticsNamed = (ddl: Ddl, namespace: Oid, name: string): FoundStatistics | undefined =>
   findWhere(ddl, (each) => each.name === name && each.namespace === namespace)
 

@@ -31,8 +31,8 @@ export interface Graph {
   readonly shares: ReadonlyMap<string, readonly ObjectAddress[]>
   /** A default's column. */
   readonly defaults: ReadonlyMap<Oid, ObjectAddress>
-  /** A constraint's table. */
-  readonly constraints: ReadonlyMap<Oid, Oid>
+  /** The table of a constraint, trigger, policy, rule or statistics object. Unlike `findPart`, it outlasts changes of the catalog. */
+  readonly holders: ReadonlyMap<Oid, Oid>
   /** How many descriptors have a column or an expression of a user's type. Not every such use is a dependency. */
   readonly typeUses: ReadonlyMap<Oid, number>
 }
@@ -80,7 +80,7 @@ class LiveGraph implements Graph {
   readonly owners = new Map<string, ObjectAddress[]>()
   readonly shares = new Map<string, ObjectAddress[]>()
   readonly defaults = new Map<Oid, ObjectAddress>()
-  readonly constraints = new Map<Oid, Oid>()
+  readonly holders = new Map<Oid, Oid>()
   readonly typeUses = new Map<Oid, number>()
   readonly #known = new Map(DEPENDENT_KINDS.map((kind) => [kind, new Map<Oid, Known>()]))
   readonly #states = new Map<DependentKind, MapState<Oid>>()
@@ -139,8 +139,7 @@ class LiveGraph implements Graph {
       if (type === 'i' || type === 'e') add(this.owners, exact(from), to)
       if (type === 'P') add(this.shares, exact(from), to)
     }
-    if ('constraints' in row)
-      for (const { oid: constraint } of row.constraints) this.constraints.set(constraint, row.oid)
+    for (const { oid } of partsOf(row)) this.holders.set(oid, row.oid)
   }
 
   #forget({ row, edges, types }: Known): void {
@@ -152,8 +151,14 @@ class LiveGraph implements Graph {
       if (type === 'i' || type === 'e') take(this.owners, exact(from), to)
       if (type === 'P') take(this.shares, exact(from), to)
     }
-    if ('constraints' in row) for (const { oid: constraint } of row.constraints) this.constraints.delete(constraint)
+    for (const { oid } of partsOf(row)) this.holders.delete(oid)
   }
+}
+
+function partsOf(row: Descriptor): readonly { readonly oid: Oid }[] {
+  if (!('constraints' in row)) return []
+  const { constraints, triggers = [], policies = [], rules = [], statisticsObjects = [] } = row
+  return [...constraints, ...triggers, ...policies, ...rules, ...statisticsObjects]
 }
 
 function add<T>(lists: Map<string, T[]>, key: string, item: T): void {

@@ -46,9 +46,9 @@ import { retireIndex } from '../indexes/index-concurrently.ts'
 import { findNamed, NAMED_TYPES, ownNamed, partsOf } from '../named-objects.ts'
 import { findOperator, forgetOperator } from '../routines/operators.ts'
 import { findRoutine, type RoutineKind, requireRoutine } from '../routines/routine-names.ts'
-import { findStatistics, statisticsOf, withoutStatistics } from '../statistics.ts'
+import { findStatistics, withoutStatistics } from '../statistics.ts'
 import { requireNotInUse, requireNotWritten } from '../tables/in-use.ts'
-import { tableOfPolicy, withoutPolicy } from '../tables/policies.ts'
+import { withoutPolicy } from '../tables/policies.ts'
 import { removeSequenceState, removeStorage, reorderTable } from '../tables/storage.ts'
 import { noteDropping, noteUnseen } from '../tables/sync-columns.ts'
 import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
@@ -57,7 +57,7 @@ import { namedCast, requireCast } from '../types/casts.ts'
 import { typesIn } from '../types/kept-values.ts'
 import { followRowShapes } from '../types/row-shapes.ts'
 import { removeType } from '../types/types.ts'
-import { tableOfRule, withoutRule } from '../views/rules.ts'
+import { withoutRule } from '../views/rules.ts'
 import { type DropItem, dropList, type ObjectAddress, reportDrop } from './depend.ts'
 import { dependencyGraph, type Graph, whole } from './dependency-graph.ts'
 import { hasOwnLock, lockToDrop } from './dependency-locks.ts'
@@ -83,7 +83,7 @@ async function perform(
   await lockToDrop(ddl, named)
   const lockedObjects = new Set(named.map(whole))
   for (;;) {
-    const graph = dependencyGraph(ddl)
+    let graph = dependencyGraph(ddl)
     const list = dropList(ddl, graph, targets)
     const relations = list
       .flatMap((item) => relationsOf(ddl, graph, item.address))
@@ -114,6 +114,8 @@ async function perform(
     if (!quiet) reportDrop(ddl, list, targets, cascade)
     noteDropped(ddl, list)
     const reshaped = await tellSync(ddl, list)
+    // Another session may have had the graph follow its own catalog meanwhile.
+    graph = dependencyGraph(ddl)
     const mark = ddl.editor.mark()
     const rewritten = new Map<Oid, RelationRow>()
     // Rows are moved while the types of the columns that go are still there to read them with.
@@ -174,18 +176,15 @@ function relationsOf(ddl: Ddl, graph: Graph, address: ObjectAddress): readonly (
     case CLASS.attrdef:
       return [graph.defaults.get(address.object)?.object]
     case CLASS.constraint: {
-      const table = tableOfConstraint(ddl, graph, address.object)
+      const table = holderOf(ddl, graph, address.object)
       const constraint = table?.constraints.find((each) => each.oid === address.object)
       return [table?.oid, constraint && referencedBy(table!, constraint)]
     }
     case CLASS.trigger:
-      return [tableOfTrigger(ddl, address.object)?.oid]
     case CLASS.policy:
-      return [tableOfPolicy(ddl, address.object)?.oid]
     case CLASS.rewrite:
-      return [tableOfRule(ddl, address.object)?.oid]
     case CLASS.statisticsObject:
-      return [statisticsOf(ddl, address.object)?.table.oid]
+      return [graph.holders.get(address.object)]
     default:
       return []
   }
@@ -195,15 +194,9 @@ function relationsOf(ddl: Ddl, graph: Graph, address: ObjectAddress): readonly (
 const referencedBy = (table: RelationRow, constraint: ConstraintRow): Oid | undefined =>
   isInheritedKey(table, constraint) ? undefined : constraint.foreignKey?.table
 
-function tableOfTrigger(ddl: Ddl, trigger: Oid): RelationRow | undefined {
-  for (const row of ddl.editor.ownAll('relation')) if (row.triggers?.some((each) => each.oid === trigger)) return row
-  return undefined
-}
-
-function tableOfConstraint(ddl: Ddl, graph: Graph, constraint: Oid): RelationRow | undefined {
-  const table = graph.constraints.get(constraint)
-  const row = table && ddl.editor.relation(table)
-  return row?.constraints.some((each) => each.oid === constraint) === true ? row : undefined
+function holderOf(ddl: Ddl, graph: Graph, part: Oid): RelationRow | undefined {
+  const table = graph.holders.get(part)
+  return table && ddl.editor.relation(table)
 }
 
 function remove(ddl: Ddl, graph: Graph, address: ObjectAddress, rewritten: Map<Oid, RelationRow>): void {
@@ -238,7 +231,7 @@ function remove(ddl: Ddl, graph: Graph, address: ObjectAddress, rewritten: Map<O
       return
     }
     case CLASS.constraint: {
-      const table = tableOfConstraint(ddl, graph, address.object)
+      const table = holderOf(ddl, graph, address.object)
       if (table !== undefined) {
         update(ddl, { ...table, constraints: table.constraints.filter((each) => each.oid !== address.object) })
         removeComment(ddl, CLASS.constraint, address.object)
@@ -255,25 +248,25 @@ function remove(ddl: Ddl, graph: Graph, address: ObjectAddress, rewritten: Map<O
       return
     }
     case CLASS.trigger: {
-      const table = tableOfTrigger(ddl, address.object)
+      const table = holderOf(ddl, graph, address.object)
       if (table !== undefined) update(ddl, withoutTrigger(table, address.object))
       removeComment(ddl, CLASS.trigger, address.object)
       return
     }
     case CLASS.policy: {
-      const table = tableOfPolicy(ddl, address.object)
+      const table = holderOf(ddl, graph, address.object)
       if (table !== undefined) update(ddl, withoutPolicy(table, address.object))
       removeComment(ddl, CLASS.policy, address.object)
       return
     }
     case CLASS.statisticsObject: {
-      const found = statisticsOf(ddl, address.object)
-      if (found !== undefined) update(ddl, withoutStatistics(found.table, address.object))
+      const table = holderOf(ddl, graph, address.object)
+      if (table !== undefined) update(ddl, withoutStatistics(table, address.object))
       removeComment(ddl, CLASS.statisticsObject, address.object)
       return
     }
     case CLASS.rewrite: {
-      const table = tableOfRule(ddl, address.object)
+      const table = holderOf(ddl, graph, address.object)
       if (table === undefined) return
       update(ddl, withoutRule(table, address.object))
       removeComment(ddl, CLASS.rewrite, address.object)
@@ -356,6 +349,11 @@ const RELATIONS: Partial<
   OBJECT_SEQUENCE: { kind: 'S', word: 'sequence', code: '42P01' },
   OBJECT_INDEX: { kind: 'i', word: 'index', code: '42704' },
 }
+const PARTS = {
+  OBJECT_TRIGGER: { classOid: CLASS.trigger, list: 'triggers' },
+  OBJECT_RULE: { classOid: CLASS.rewrite, list: 'rules' },
+  OBJECT_POLICY: { classOid: CLASS.policy, list: 'policies' },
+} as const
 const HINTS: Readonly<Record<Kind, string>> = {
   r: 'Use DROP TABLE to remove a table.',
   v: 'Use DROP VIEW to remove a view.',
@@ -583,10 +581,15 @@ async function resolve(
       if (schemaname !== undefined && schemaNamed(ddl, schemaname) === undefined)
         return skip('3F000', `schema "${schemaname}" does not exist`)
       if (row === undefined) return skip('42P01', `relation "${shownName(table)}" does not exist`)
-      const trigger = type === 'OBJECT_TRIGGER' ? row.triggers?.find((each) => each.name === name) : undefined
-      if (trigger !== undefined) {
+      const { classOid, list } = PARTS[type]
+      const partIn = (of: RelationRow | undefined) => of?.[list]?.find((each) => each.name === name)?.oid
+      const part = partIn(row)
+      if (part !== undefined) {
         requireOwner(ddl, row.owner, 'relation', row.name)
-        return { classOid: CLASS.trigger, object: trigger.oid, sub: 0 }
+        await lockRelation(ddl, row.oid, 'access-exclusive')
+        // Whoever was waited for may have dropped or replaced it.
+        if (partIn(lookUpRelation(ddl, table)) !== part) return resolve(ddl, type, object, missingOk)
+        return { classOid, object: part, sub: 0 }
       }
       const key =
         type === 'OBJECT_TRIGGER' ? keyTriggersOf(ddl.editor, row).find((each) => each.name === name) : undefined
@@ -596,16 +599,6 @@ async function resolve(
         throw sqlError('2BP01', `cannot drop trigger ${name} on table ${row.name} because ${whole} requires it`, {
           hint: `You can drop ${whole} instead.`,
         })
-      }
-      const policy = type === 'OBJECT_POLICY' ? row.policies?.find((each) => each.name === name) : undefined
-      if (policy !== undefined) {
-        requireOwner(ddl, row.owner, 'relation', row.name)
-        return { classOid: CLASS.policy, object: policy.oid, sub: 0 }
-      }
-      const rule = type === 'OBJECT_RULE' ? row.rules?.find((each) => each.name === name) : undefined
-      if (rule !== undefined) {
-        requireOwner(ddl, row.owner, 'relation', row.name)
-        return { classOid: CLASS.rewrite, object: rule.oid, sub: 0 }
       }
       if (type === 'OBJECT_RULE' && name === '_RETURN' && row.view !== undefined) {
         requireOwner(ddl, row.owner, 'relation', row.name)

@@ -110,11 +110,6 @@ function part(
   return node === undefined ? {} : { [name]: bindTableCondition(binder(ddl), table, node, 'policy', 'POLICY') }
 }
 
-export const tableOfPolicy = ({ editor }: Ddl, policy: Oid): RelationRow | undefined => {
-  for (const row of editor.ownAll('relation')) if (row.policies?.some((each) => each.oid === policy)) return row
-  return undefined
-}
-
 export function withoutPolicy(table: RelationRow, policy: Oid): RelationRow {
   const { policies = [], ...rest } = table
   const left = policies.filter((each) => each.oid !== policy)

@@ -9,10 +9,8 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind, bindRuleCondition } from '../../binder/binder.ts'
 import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../../parser/parser.ts'
 import { tokensOf } from '../../parser/tokens.js'
-import type { Query } from '../../plan/query.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import {
   binder,
@@ -24,7 +22,7 @@ import {
   requireRelationOwner,
   update,
 } from '../context.ts'
-import { actionWithSchemas, usesOfActions } from '../kept-texts.ts'
+import { actionWithSchemas, usesOfRule } from '../kept-texts.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -73,27 +71,25 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
     uses: [],
   }
   const others = (table.rules ?? []).filter((each) => each.oid !== rule.oid)
-  // Bound once for a statement that it would follow: what is wrong with it is said now, and what it names is known.
+  // Bound once for a statement that it would follow: what is wrong with it is said now, and what it names is locked.
   const path = binder(ddl).searchPath.map((object) => ({ classOid: CLASS.namespace, object, sub: 0 }))
   const tried: RuleRow[] = [{ ...rule, enabled: 'A', uses: path }]
   // A view need not be able to take that statement itself: other rules may see to it.
   if (table.kind === 'v' && (!rule.instead || when !== undefined))
     tried.push({ oid: table.oid, name: '', event, instead: true, enabled: 'A', actions: [], uses: [] })
   update(ddl, { ...current(ddl, table.oid), rules: tried })
-  const query = await bindSample(ddl, sample(table, event, node))
-  const bound = references(ddl.editor, query, undefined).filter((each) => each.object !== table.oid)
-  const uses = usesOfActions(ddl, table, actions, bound)
+  await bindSample(ddl, sample(table, event, node))
+  const uses = usesOfRule(ddl, table, rule)
   const rules = [...others, { ...rule, uses }].sort((a, b) => (a.name < b.name ? -1 : 1))
   update(ddl, { ...current(ddl, table.oid), rules })
 }
 
-/** undefined: the rule leads to itself, which is the error of whoever meets it. */
-async function bindSample(ddl: Ddl, statement: Node): Promise<Query | undefined> {
+/** That the rule leads to itself is the error of whoever meets it. */
+async function bindSample(ddl: Ddl, statement: Node): Promise<void> {
   try {
-    return (await bindLocked(ddl, (b) => bind(b, statement)))[0]
+    await bindLocked(ddl, (b) => bind(b, statement))
   } catch (error) {
-    if (error instanceof SqlError && error.code === '42P17') return undefined
-    throw error
+    if (!(error instanceof SqlError && error.code === '42P17')) throw error
   }
 }
 
@@ -193,10 +189,6 @@ export async function renameRule(ddl: Ddl, node: RenameStmt): Promise<void> {
   update(ddl, withRule(table, { ...rule, name }))
 }
 
-export function tableOfRule(ddl: Ddl, rule: Oid): RelationRow | undefined {
-  for (const row of ddl.editor.ownAll('relation')) if (row.rules?.some((each) => each.oid === rule)) return row
-  return undefined
-}
 export function withoutRule({ rules = [], ...table }: RelationRow, rule: Oid): RelationRow {
   const left = rules.filter((each) => each.oid !== rule)
   return left.length === 0 ? table : { ...table, rules: left }
