@@ -1,5 +1,7 @@
 /** What depends on what is remembered between statements: each transaction must see its own, and nothing of what was undone. */
 import { expect, test } from 'vitest'
+import type { Backend } from '../../sql/session/backend.ts'
+import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { openEmbedded } from '../session/embedded.ts'
 
 const NEEDED =
@@ -43,5 +45,21 @@ test("a key's index belongs to its constraint as long as there is one", async ()
   )
   expect(await ask('ALTER TABLE k DROP CONSTRAINT k_key')).toBe('ALTER TABLE')
   expect(await ask(`SELECT count(*) FROM pg_class WHERE relname = 'k_key'`)).toBe('0\nSELECT 1')
+  await close()
+})
+
+test('tables whose defaults show the same oids keep their own', async () => {
+  const { ask, session, close } = await openEmbedded(undefined, undefined, openMemoryEngine())
+  const columns = '(a int DEFAULT 1, b int GENERATED ALWAYS AS (a + 1) STORED)'
+  await ask(`CREATE TABLE early ${columns}`)
+  const twin = Number.parseInt(await ask(`SELECT 'early'::regclass::oid`), 10) + 2 ** 21
+  await ask('BEGIN')
+  const editor = ((await session()) as unknown as Backend).transaction.edit()
+  for (let last = 0; last < twin - 1; ) last = editor.nextOid()
+  await ask('COMMIT')
+  await ask(`CREATE TABLE late ${columns}`)
+  expect(await ask(`SELECT 'late'::regclass::oid`)).toBe(`${twin}\nSELECT 1`)
+  expect(await ask('DROP TABLE late')).toBe('DROP TABLE')
+  expect(await ask('INSERT INTO early DEFAULT VALUES RETURNING *')).toBe('1|2\nINSERT 0 1')
   await close()
 })

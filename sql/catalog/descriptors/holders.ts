@@ -7,8 +7,11 @@ import type { Catalog, RelationRow } from '../catalog.ts'
 import { LargeDerived } from '../derived.ts'
 import { keyTriggersOf } from './key-triggers.ts'
 
-/** pg_attrdef has an oid of its own a row: made from the column's. */
-export const defaultOid = (relation: Oid, column: number): number => (relation * 2048 + column) >>> 0
+/** What dependencies call a column's default. It may exceed 32 bits: no two defaults share one. */
+export const defaultNumber = (relation: Oid, column: number): number => relation * 2048 + column
+
+/** As pg_attrdef shows it. Relations whose oids lie 2^21 apart have the same ones. */
+export const defaultOid = (relation: Oid, column: number): number => defaultNumber(relation, column) >>> 0
 
 const PARTS = {
   constraint: (table: RelationRow) => table.constraints,

@@ -467,7 +467,7 @@ export function findDefault(
   c: CatalogCallContext,
   object: Oid,
 ): { readonly row: RelationRow; readonly column: ColumnRow } | undefined {
-  const found = findPart(c.catalog, 'default', object)
+  const found = findPart(c.catalog, 'default', object >>> 0)
   return found && { row: found.table, column: found.part.column }
 }
 function describeDefault(c: CatalogCallContext, object: Oid): Described | undefined {

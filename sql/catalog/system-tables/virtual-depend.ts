@@ -5,9 +5,9 @@
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { FunctionSource } from '../../plan/query.ts'
-import type { AggregateDefinition, FunctionRow, RelationRow, TypeRow } from '../catalog.ts'
+import type { AggregateDefinition, FunctionRow, IndexRow, RelationRow, TypeRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
-import { defaultOid } from '../descriptors/holders.ts'
+import { defaultNumber } from '../descriptors/holders.ts'
 import { keyTriggersOf } from '../descriptors/key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../descriptors/named-objects.ts'
 import { isMember, membersOf } from '../extensions/extension-home.ts'
@@ -106,6 +106,7 @@ function walk(
   }
   if (kind === 'relabel' && record['collation'] !== undefined) add(address(CLASS.collation, record['collation'] as Oid))
   for (const key of (record['groupedKeys'] as readonly Oid[] | undefined) ?? []) add(address(CLASS.constraint, key))
+  for (const each of (record['operators'] as readonly Oid[] | undefined) ?? []) add(address(CLASS.operator, each))
   const { operator } = record
   if (typeof operator === 'number' && mayGo(CLASS.operator, oid(operator))) add(address(CLASS.operator, oid(operator)))
   else if (typeof record['function'] === 'number') add(address(CLASS.function, record['function'] as Oid))
@@ -133,11 +134,18 @@ function fieldAddress(view: CatalogView, type: Oid, place: number): ObjectAddres
   return address(CLASS.relation, composite.relation, live?.[place]?.number ?? 0)
 }
 
-/** regclass, regconfig and regdictionary: what their constants name. */
+/** regclass and its kin: what their constants name. */
 const NAMING_TYPES = new Map<unknown, Oid>([
+  [24, CLASS.function], // regproc
+  [2202, CLASS.function], // regprocedure
+  [2203, CLASS.operator], // regoper
+  [2204, CLASS.operator], // regoperator
   [2205, CLASS.relation],
+  [2206, CLASS.type],
   [3734, CLASS.tsConfig],
   [3769, CLASS.tsDict],
+  [4089, CLASS.namespace],
+  [4191, CLASS.collation],
 ])
 
 /** The functions that CREATE TYPE … AS RANGE makes: parts of their type. */
@@ -247,6 +255,7 @@ function* typeDependencies(view: CatalogView, row: TypeRow): Iterable<Dependency
     else yield { from: self, to: address(CLASS.relation, row.relation), type: 'i' }
   } else if (row.rangeType !== undefined) {
     yield { from: self, to: address(CLASS.type, row.rangeType), type: 'i' }
+    if (view.typeRow(row.rangeType)?.namespace !== row.namespace) yield* inNamespace(self, row.namespace)
   } else {
     yield* inNamespace(self, row.namespace)
   }
@@ -322,7 +331,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
         type: 'n',
       }
     if (column.default === undefined || column.identity !== undefined) continue
-    const from = address(CLASS.attrdef, oid(defaultOid(row.oid, column.number)))
+    const from = address(CLASS.attrdef, oid(defaultNumber(row.oid, column.number)))
     yield {
       from,
       to: address(CLASS.relation, row.oid, column.number),
@@ -376,7 +385,7 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
         : view.relation(constraint.index)?.index?.include
     for (const column of [...constraint.columns, ...(included ?? [])])
       yield { from, to: address(CLASS.relation, row.oid, column), type: 'a' }
-    if (constraint.type === 'x' && constraint.columns.length === 0) yield { from, to: self, type: 'a' }
+    if (constraint.columns.length === 0) yield { from, to: self, type: 'a' }
     if (constraint.check !== undefined) {
       for (const to of references(view, constraint.check, row)) if (to.object !== row.oid) yield { from, to, type: 'n' }
     }
@@ -422,6 +431,7 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
     for (const tree of [...index.keys.map((key) => key.expression), index.predicate])
       for (const to of references(view, tree, table))
         yield { from: self, to, type: to.object === index.table ? 'a' : 'n' }
+    for (const to of comparedBy(index)) yield { from: self, to, type: 'n' }
     return
   }
   const columns = new Set([...index.keys.map((key) => key.column), ...index.include].filter((column) => column > 0))
@@ -432,11 +442,15 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
       else others.push(to)
     }
   }
-  for (const { collation } of index.keys) if (isUser(collation)) others.push(address(CLASS.collation, collation))
-  for (const { opclass } of index.keys)
-    if (isMember(CLASS.opclass, opclass)) others.push(address(CLASS.opclass, opclass))
+  if (columns.size === 0) columns.add(0)
   for (const column of columns) yield { from: self, to: address(CLASS.relation, index.table, column), type: 'a' }
-  for (const to of others) yield { from: self, to, type: 'n' }
+  for (const to of [...others, ...comparedBy(index)]) yield { from: self, to, type: 'n' }
+}
+
+/** The collations and operator classes of an index that can be dropped. */
+function* comparedBy({ keys }: IndexRow): Iterable<ObjectAddress> {
+  for (const { collation } of keys) if (isUser(collation)) yield address(CLASS.collation, collation)
+  for (const { opclass } of keys) if (isMember(CLASS.opclass, opclass)) yield address(CLASS.opclass, opclass)
 }
 
 /** With those of foreign keys' triggers and of built-in extensions' members, which nothing has to drop. */
@@ -464,7 +478,8 @@ function* dependRows(view: CatalogView, lookup: NamedLookup | undefined): Iterab
   for (const { from, to, type } of shownDependencies(view, lookup)) {
     yield {
       classid: from.classOid,
-      objid: from.object,
+      // The number of a default may be too large for an oid.
+      objid: from.object >>> 0,
       objsubid: from.sub,
       refclassid: to.classOid,
       refobjid: to.object,
