@@ -296,7 +296,8 @@ function* indexRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
       indisprimary: index.primary,
       indisexclusion: table?.constraints.some((each) => each.type === 'x' && each.index === row.oid) === true,
       indimmediate: index.immediate,
-      indisclustered: table?.clusterOn === row.oid,
+      // PostgreSQL refuses a dump that marks the index of a partitioned table.
+      indisclustered: table?.clusterOn === row.oid && table.partitioning === undefined,
       indisvalid: index.valid,
       indcheckxmin: false,
       indisready: true,

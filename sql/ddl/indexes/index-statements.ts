@@ -170,7 +170,8 @@ async function reindexBeside(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): 
     for (const oid of indexes) {
       const now = beginDdl(ddl.session, ddl.call, ddl.statement)
       const index = now.editor.relation(oid)
-      if (index === undefined) continue
+      // That of a partitioned table has no entries, and is valid by its parts alone.
+      if (index === undefined || current(now, tableOid).partitioning !== undefined) continue
       if (index.index!.clustered) {
         // It is the table itself.
         await untilLetGo(now.session, tableOid)

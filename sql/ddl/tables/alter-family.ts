@@ -17,7 +17,7 @@ import { type Adding, append, constraintNamed } from './constraint-rows.ts'
 import { addConstraint } from './constraints.ts'
 import { requireNotInUse } from './in-use.ts'
 import { inChild, replaceConstraint, withParent } from './inherit.ts'
-import { copyForeignKey, shareIndex } from './partitions.ts'
+import { attachIndex, copyForeignKey, shareIndex } from './partitions.ts'
 import { validateCheck, validateNotNull } from './validate.ts'
 
 type Subtype = NonNullable<AlterTableCmd['subtype']>
@@ -176,6 +176,10 @@ export function mergeColumn(ddl: Ddl, child: RelationRow, own: ColumnRow, parent
     throw sqlError('42804', `child table "${child.name}" has different type for column "${own.name}"`, {
       detail: `${typeName(b, own.type, own.typmod)} versus ${typeName(b, parent.type, parent.typmod)}`,
     })
+  if (own.collation !== parent.collation)
+    throw sqlError('42P21', `child table "${child.name}" has different collation for column "${own.name}"`, {
+      detail: [parent, own].map(({ collation }) => `"${ddl.editor.collation(collation)?.name}"`).join(' versus '),
+    })
   notice(ddl, `merging definition of column "${own.name}" for child "${child.name}"`)
   return withColumn(child, { ...own, inheritance: withParent(own) })
 }
@@ -197,6 +201,7 @@ export async function addConstraintToAll(
       `cannot use ONLY for foreign key on partitioned table "${table.name}" referencing relation "${node.pktable!.relname}"`,
     )
   const row = await addConstraint(ddl, table.oid, node, adding)
+  if (node.indexname && table.partitioning !== undefined) return shareByParts(ddl, table, node, row)
   if (row.type === 'p' && !only && table.partitioning === undefined) await shareNotNull(ddl, table.oid, row.columns)
   if (row.type === 'p' && only)
     for (const each of row.columns) requireNotNullBelow(ddl, table, table.columns[each - 1]!.name)
@@ -207,6 +212,18 @@ export async function addConstraintToAll(
   }
   // One that was merged with an inherited one is below already.
   if (row.inheritance === undefined) await shareConstraint(ddl, table.oid, row, only)
+}
+
+/** USING INDEX of a partitioned table: each partition's part of the index becomes its part of the key. */
+async function shareByParts(ddl: Ddl, table: RelationRow, node: Constraint, key: ConstraintRow): Promise<void> {
+  await lockFamily(ddl, table)
+  if (key.type === 'p') await shareNotNull(ddl, table.oid, key.columns)
+  for (const part of ddl.editor.children(key.index!)) {
+    const partition = current(ddl, part.index!.table)
+    if (!partition.constraints.some(({ type, index }) => type !== 'f' && index === part.oid))
+      await addConstraintToAll(ddl, partition, { ...node, conname: '', indexname: part.name }, { fresh: false }, false)
+    attachIndex(ddl, part.oid, key.index!)
+  }
 }
 
 /** Children inherit no primary key, but that its columns hold no NULLs. */
@@ -258,7 +275,7 @@ async function shareCheck(ddl: Ddl, parent: RelationRow, child: RelationRow['oid
   const own: ConstraintRow = {
     ...rest,
     oid: ddl.editor.nextOid(),
-    columns: row.columns.map((number) => columns[number]!),
+    columns: row.columns.map((number) => (number > 0 ? columns[number]! : number)),
     check,
     inheritance: { count: 1, local: false },
   }

@@ -25,9 +25,7 @@ export async function openParents(
   for (const node of nodes) {
     const name = (node as { RangeVar: RangeVar }).RangeVar
     const parent = await requireOpen(ddl, name, isPartition ? 'access-exclusive' : 'share-update-exclusive')
-    if (parent.kind !== 'r')
-      throw sqlError('42809', `inherited relation "${parent.name}" is not a table or foreign table`)
-    if (!isPartition) requireParent(parent)
+    if (!isPartition || parent.kind !== 'r') requireParent(parent)
     else if (parent.partitioning === undefined) throw sqlError('42P17', `"${parent.name}" is not partitioned`)
     else requireNotWritten(ddl, parent.oid, 'CREATE TABLE .. PARTITION OF', parent)
     if (parent.persistence === 't' && persistence !== 't')
@@ -47,8 +45,10 @@ export async function openParents(
   return parents
 }
 
-/** Partitions and partitioned tables have no other children than their partitions. Throws 42809. */
+/** Only tables have children; partitions and partitioned tables have no other children than their partitions. Throws 42809. */
 export function requireParent(parent: RelationRow): void {
+  if (parent.kind !== 'r')
+    throw sqlError('42809', `inherited relation "${parent.name}" is not a table or foreign table`)
   if (parent.partitioning !== undefined)
     throw sqlError('42809', `cannot inherit from partitioned table "${parent.name}"`)
   if (parent.bound !== undefined) throw sqlError('42809', `cannot inherit from partition "${parent.name}"`)
@@ -161,7 +161,7 @@ export function mergedDraft(ddl: Ddl, inherited: ColumnDraft, own: ColumnDraft, 
     if (own.identity !== undefined)
       throw sqlError('42611', `column "${name}" inherits from generated column but specifies identity`)
   }
-  const generates = own.generated !== undefined && inherited.row.generated === undefined
+  const generates = own.row.generated !== undefined && inherited.row.generated === undefined
   const hasDefault =
     generates || own.bound !== undefined || own.default !== undefined || own.serial || own.identity !== undefined
   return {
@@ -198,7 +198,7 @@ export function inheritChecks(ddl: Ddl, child: RelationRow, parents: readonly Re
       append(ddl, child.oid, {
         ...constraint,
         oid: ddl.editor.nextOid(),
-        columns: constraint.columns.map((number) => columns[number]!),
+        columns: constraint.columns.map((number) => (number > 0 ? columns[number]! : number)),
         validated: true,
         check,
         inheritance: { count: 1, local: false },

@@ -5,7 +5,7 @@
 import type { ColumnDef, PartitionBoundSpec } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, IndexRow, RelationRow, TriggerRow } from '../../catalog/catalog.ts'
-import { columnsIn, isReferencedPart, partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { columnsIn, isReferencedPart, partitionsBelow, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'
@@ -69,12 +69,18 @@ export async function shareIndex(ddl: Ddl, parentIndex: Oid, tableOid: Oid, fres
   const table = current(ddl, tableOid)
   const columns = columnsIn(parent, table)
   const isKey = parent.constraints.some((each) => each.index === parentIndex && each.type !== 'f')
-  const own = table.indexes
+  const alike = table.indexes
     .map((each) => current(ddl, each))
-    .find((each) => each.parents === undefined && each.index!.valid && isShare(table, each, whole, columns, isKey))
+    .filter((each) => each.parents === undefined && each.index!.valid && isShare(table, each, whole, columns, isKey))
+  // A unique constraint stands in for the primary key only where the partition has another primary key.
+  const standIn = table.constraints.some(({ type }) => type === 'p') ? alike[0] : undefined
+  const own = whole.index!.primary ? (alike.find((each) => each.index!.primary) ?? standIn) : alike[0]
   const part = own ?? copyIndex(ddl, parent, parentIndex, tableOid, columns)
   attachIndex(ddl, part.oid, parentIndex)
   if (whole.index!.primary) await requirePresent(ddl, tableOid, part.index!.keys, fresh)
+  if (whole.index!.primary && !part.index!.primary)
+    for (const { index } of partitionsBelow(ddl.editor, part))
+      await requirePresent(ddl, index!.table, index!.keys, fresh)
   if (own === undefined && !fresh) {
     requireNotWritten(ddl, tableOid, 'CREATE INDEX', table)
     if (part.index!.clustered) await reorderTable(ddl, table, current(ddl, tableOid))
@@ -109,7 +115,6 @@ export function isShare(
     own.method === other.method &&
     own.unique === other.unique &&
     own.nullsNotDistinct === other.nullsNotDistinct &&
-    (own.primary || !other.primary) &&
     own.keys.length === other.keys.length &&
     own.include.length === other.include.length &&
     own.include.every((number, i) => number === columns[other.include[i]!]) &&
@@ -171,10 +176,12 @@ export async function copyForeignKey(
 ): Promise<void> {
   const table = current(ddl, tableOid)
   const columns = columnsIn(parent, table)
+  const key = constraint.foreignKey!
+  const foreignKey = { ...key, onDeleteColumns: key.onDeleteColumns.map((number) => columns[number]!) }
   const same = table.constraints.find((each) => isSameKey(each, constraint, columns))
   if (same !== undefined) {
     const constraints = table.constraints.map((each) =>
-      each === same ? { ...each, parent: constraint.oid, inheritance: { count: 1, local: false } } : each,
+      each === same ? { ...each, foreignKey, parent: constraint.oid, inheritance: { count: 1, local: false } } : each,
     )
     update(ddl, { ...table, constraints })
     removeParts(ddl, tableOid, same.oid)
@@ -190,13 +197,12 @@ export async function copyForeignKey(
         table.constraints.map((each) => each.name),
       )
     : constraint.name
-  const key = constraint.foreignKey!
   const own: ConstraintRow = {
     ...constraint,
     oid: ddl.editor.nextOid(),
     name,
     columns: constraint.columns.map((number) => columns[number]!),
-    foreignKey: { ...key, onDeleteColumns: key.onDeleteColumns.map((number) => columns[number]!) },
+    foreignKey,
     parent: constraint.oid,
     inheritance: { count: 1, local: false },
   }
