@@ -42,7 +42,7 @@ import { moveOperator, ownOperator } from './routines/operators.ts'
 import { isRoutineKind, requireCallable } from './routines/routine-names.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
 import { inheritedFromOutside, lockFamily } from './tables/alter-family.ts'
-import { constraintNamed } from './tables/constraint-rows.ts'
+import { constraintNamed, requireFree } from './tables/constraint-rows.ts'
 import { renamePolicy } from './tables/policies.ts'
 import { requireSyncKept } from './tables/sync.ts'
 import { noteRenamed, noteUnseen } from './tables/sync-columns.ts'
@@ -430,8 +430,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
         ? await lockFamily(ddl, row)
         : [row.oid]) {
         const table = current(ddl, each)
-        if (constraintNamed(table, name) !== undefined)
-          throw sqlError('42710', `constraint "${name}" for relation "${table.name}" already exists`)
+        requireFree(table, name)
         update(ddl, {
           ...table,
           constraints: table.constraints.map((own) => (own.name === constraint.name ? { ...own, name } : own)),
@@ -580,6 +579,7 @@ async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise
   if (row.index === undefined) return
   const table = current(ddl, row.index.table)
   if (table.constraints.some((each) => each.type !== 'f' && each.index === row.oid)) {
+    requireFree(table, name)
     update(ddl, {
       ...table,
       constraints: table.constraints.map((each) =>

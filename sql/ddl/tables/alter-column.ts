@@ -2,7 +2,7 @@
 
 import type { AlterTableCmd, Constraint, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
+import { bindTableCondition, bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
@@ -498,7 +498,7 @@ function retypeOthers(
     foreignKey!.table === table.oid ? [...columns, ...foreignKey!.columns] : columns
   const constraints = table.constraints.map((constraint): ConstraintRow => {
     if (constraint.check !== undefined && usedColumns(constraint.check).some(isChanged))
-      return { ...constraint, check: rebound(ddl, before, table, constraint.check) }
+      return { ...constraint, check: rebound(ddl, before, table, constraint.check, 'CHECK') }
     if (constraint.foreignKey !== undefined && ownColumns(constraint).some(isChanged)) {
       const other = constraint.foreignKey.table === table.oid ? table : current(ddl, constraint.foreignKey.table)
       return {
@@ -526,12 +526,19 @@ function retypeOthers(
 }
 
 /** An expression over the table as it was, printed and bound again over the table as it is. */
-function rebound(ddl: Ddl, before: RelationRow, after: RelationRow, e: Expression): Expression {
+function rebound(
+  ddl: Ddl,
+  before: RelationRow,
+  after: RelationRow,
+  e: Expression,
+  condition?: 'CHECK' | 'WHERE',
+): Expression {
   const text = expressionText({ catalog: ddl.editor, searchPath: ddl.session.searchPath }, e, before)
   const node = parseOne(`SELECT ${text}`)
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)
   const b = bindContext(ddl.session, text, [], true)
+  if (condition !== undefined) return bindTableCondition(b, after, target.ResTarget.val!, 'check', condition)
   return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
 }
 
@@ -554,14 +561,16 @@ function retypeIndex(
     if (expression !== undefined && !isImmutable(ddl, expression))
       throw sqlError('42P17', 'functions in index expression must be marked IMMUTABLE')
     const { type, typmod } = expression ?? table.columns[key.column - 1]!
-    const retyped = { ...key, ...(expression && { expression }), type, typmod }
+    const { options, ...retyped } = { ...key, ...(expression && { expression }), type, typmod }
     const natural = naturalCollation(ddl.editor, table, retyped)
     // One that was written for the index alone stays.
     const isOwn = natural !== 0 && key.collation !== naturalCollation(ddl.editor, before, key)
+    const opclass = retypedOpclass(ddl, key, type, method)
     const next = {
       ...retyped,
       collation: isOwn ? key.collation : natural,
-      opclass: retypedOpclass(ddl, key, type, method),
+      opclass,
+      ...(options !== undefined && opclass === key.opclass && { options }),
     }
     // Entries that are not written anew keep their form.
     const stays = next.collation === key.collation && key.folded !== true
@@ -570,7 +579,7 @@ function retypeIndex(
   // Its options are checked if it is built anew.
   if (isVectorMethod(index.method) && keys.at(-1) !== index.keys.at(-1))
     checkVectorKeys(ddl, { keys, options: undefined }, index.method)
-  const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!) : index.predicate
+  const predicate = uses(index.predicate) ? rebound(ddl, before, table, index.predicate!, 'WHERE') : index.predicate
   if (predicate !== index.predicate && !isImmutable(ddl, predicate!))
     throw sqlError('42P17', 'functions in index predicate must be marked IMMUTABLE')
   const columns = row.columns.map((each, i) => {

@@ -249,8 +249,11 @@ export function putTable(
 
 /** Sequences and defaults: they can name the table, so they come after it. */
 async function finishTable(ddl: Ddl, table: RelationRow, drafts: readonly ColumnDraft[]): Promise<void> {
-  const columns: ColumnRow[] = []
-  for (const draft of drafts) columns.push(await finishColumn(ddl, current(ddl, table.oid), draft))
+  const columns: ColumnRow[] = [...table.columns]
+  // A default may name the sequence of a later column.
+  const rank = ({ serial, identity }: ColumnDraft): number => (serial || identity !== undefined ? 0 : 1)
+  for (const draft of drafts.toSorted((a, b) => rank(a) - rank(b)))
+    columns[draft.row.number - 1] = await finishColumn(ddl, current(ddl, table.oid), draft)
   if (columns.some((column, i) => column !== table.columns[i])) update(ddl, { ...current(ddl, table.oid), columns })
 }
 

@@ -35,12 +35,12 @@ import {
 } from '../context.ts'
 import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
-import { firstRow, fullName, parseOne } from '../query.ts'
+import { eachRow, firstRow, fullName, ownQuery, parseOne, quoted } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
 import { objectNamespace } from '../tables/temporary.ts'
 import { requireUnchanged } from './enum-labels.ts'
 import { requireType } from './type-statements.ts'
-import { refuseUses } from './type-uses.ts'
+import { columnsHolding, refuseUses, type StoredColumn } from './type-uses.ts'
 import { freeTypeName, putDomainType } from './types.ts'
 
 type Check = NonNullable<TypeRow['domain']>['checks'][number]
@@ -182,6 +182,8 @@ function defaultOf(
 ): Expression | undefined {
   const column = { number: 1, name, type: domain.baseType, typmod: domain.typmod, collation: domain.collation }
   const e = bindDefault(ddl, { ...column, notNull: false, dropped: false }, node)
+  // NULL has to be said where it overrides the default of the domain beneath.
+  if (ddl.editor.typeRow(domain.baseType)?.domain?.default !== undefined) return e
   const given = e?.kind === 'relabel' ? e.arg : e
   return given?.kind === 'const' && given.value === null ? undefined : e
 }
@@ -239,6 +241,7 @@ function setDefault(ddl: Ddl, domain: TypeRow, node: Node | undefined): void {
 
 async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
   if (domain.notNull) return
+  ddl.editor.put('type', { ...domain, notNull: true })
   for (const { table, column } of await columnsOfDomain(ddl, domain, domain)) {
     const condition: Expression = {
       kind: 'is-null',
@@ -255,8 +258,6 @@ async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
         place(ddl, table, column),
       )
   }
-  requireUnchanged(ddl, domain)
-  ddl.editor.put('type', { ...domain, notNull: true })
 }
 
 async function addConstraint(ddl: Ddl, domain: TypeRow, node: Constraint): Promise<void> {
@@ -315,17 +316,14 @@ export function renameDomainConstraint(ddl: Ddl, names: readonly Node[], from: s
 
 // ── Rows that are there ────────────────────────────────────────────────────────────────────────────────────────
 
-interface DomainColumn {
-  readonly table: RelationRow
-  readonly column: ColumnRow
-}
-
 /**
  * Tables' columns of the domain or of domains over it, their tables locked. 0A000 where it is inside a composite, array or
- * other type that a column has: its values could not be found.
+ * other type that a column has: its values could not be found. Columns that hold rows of a table or view with it are checked here,
+ * so the new rule has to be in the catalog already.
  */
-async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Promise<DomainColumn[]> {
-  const found: DomainColumn[] = []
+async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Promise<StoredColumn[]> {
+  const found: StoredColumn[] = []
+  const isOfDomain = (column: ColumnRow): boolean => !column.dropped && column.type === domain.oid
   const { editor } = ddl
   const shown = typeName(binder(ddl), altered.oid)
   const words = (column: string) => `cannot alter type "${shown}" because column "${column}" uses it`
@@ -334,14 +332,33 @@ async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Pro
   for (const row of [...editor.ownAll('type')])
     if (row.kind === 'd' && row.baseType === domain.oid) found.push(...(await columnsOfDomain(ddl, row, altered)))
   for (const row of [...editor.ownAll('relation')]) {
-    const columns = row.columns.filter((column) => !column.dropped && column.type === domain.oid)
-    if (columns.length === 0) continue
+    if (!row.columns.some(isOfDomain)) continue
     if (row.kind === 'c') refuseUses(ddl, row.rowType, words)
-    if ((row.kind !== 'r' && row.kind !== 'm') || row.foreign !== undefined) continue
-    await lockRelation(ddl, row.oid, 'share')
-    found.push(...columns.map((column) => ({ table: row, column })))
+    if (row.kind === 'i' || row.kind === 'c') continue
+    found.push(...(await lockedColumns(ddl, row, isOfDomain)))
+    for (const holder of [...columnsHolding(ddl, row.rowType)])
+      for (const each of await lockedColumns(ddl, holder.table, ({ type }) => type === holder.column.type))
+        await readAgain(ddl, each)
   }
   return found
+}
+
+/** Of the table as it is once it is locked; none where no rows are stored. */
+async function lockedColumns(
+  ddl: Ddl,
+  row: RelationRow,
+  fits: (column: ColumnRow) => boolean,
+): Promise<StoredColumn[]> {
+  if ((row.kind !== 'r' && row.kind !== 'm') || row.foreign !== undefined) return []
+  await lockRelation(ddl, row.oid, 'share')
+  const table = ddl.editor.relation(row.oid)
+  return table?.columns.filter(fits).map((column) => ({ table, column })) ?? []
+}
+
+/** Reading a value from its text asks the rules of all domains inside it. Throws 23502, 23514. */
+async function readAgain(ddl: Ddl, { table, column }: StoredColumn): Promise<void> {
+  const value = `${quoted(column.name)}::pg_catalog.text::${typeName(binder(ddl), column.type)}`
+  await eachRow(ddl, ownQuery(ddl, `SELECT ${value} FROM ONLY ${fullName(ddl, table)}`), () => true)
 }
 
 async function validate(ddl: Ddl, domain: TypeRow, check: Check): Promise<void> {

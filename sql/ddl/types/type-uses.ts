@@ -3,7 +3,7 @@
  * written, and a domain's rules were asked then: what would make them wrong is refused (find_composite_type_dependencies).
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 
@@ -12,22 +12,32 @@ import type { Ddl } from '../context.ts'
  * message of the column's name, 'table.column'.
  */
 export function refuseUses(ddl: Ddl, type: Oid, words: (column: string) => string): void {
+  const [use] = columnsHolding(ddl, type)
+  if (use !== undefined) throw sqlError('0A000', words(`${use.table.name}.${use.column.name}`))
+}
+
+export interface StoredColumn {
+  readonly table: RelationRow
+  readonly column: ColumnRow
+}
+
+/** Those columns: of each table the first one of each such type. */
+export function* columnsHolding(ddl: Ddl, type: Oid): Generator<StoredColumn> {
   const { editor } = ddl
   const row = editor.typeRow(type)
   if (row === undefined) return
-  if (row.array !== 0) refuseUses(ddl, row.array, words)
-  if (row.range !== undefined) refuseUses(ddl, row.range.multirange, words)
+  if (row.array !== 0) yield* columnsHolding(ddl, row.array)
+  if (row.range !== undefined) yield* columnsHolding(ddl, row.range.multirange)
   for (const other of [...editor.ownAll('type')]) {
     if ((other.kind === 'd' && other.baseType === type) || other.range?.subtype === type)
-      refuseUses(ddl, other.oid, words)
+      yield* columnsHolding(ddl, other.oid)
   }
   for (const relation of [...editor.ownAll('relation')]) {
     if (relation.kind === 'i') continue
     const column = relation.columns.find((each) => !each.dropped && each.type === type)
     if (column === undefined) continue
-    if (relation.kind === 'r' || relation.kind === 'm')
-      throw sqlError('0A000', words(`${relation.name}.${column.name}`))
-    if (relation.rowType !== 0) refuseUses(ddl, relation.rowType, words)
+    if (relation.kind === 'r' || relation.kind === 'm') yield { table: relation, column }
+    if (relation.rowType !== 0) yield* columnsHolding(ddl, relation.rowType)
   }
 }
 

@@ -25,8 +25,10 @@ import {
   roleOf,
   update,
 } from '../context.ts'
+import { checkColumnType } from '../tables/columns.ts'
 import { optionList } from '../tables/options.ts'
 import { prepareTemporary } from '../tables/temporary.ts'
+import { followRowShapes } from '../types/row-shapes.ts'
 import { freeTypeName, putRowType } from '../types/types.ts'
 
 export function registerViews(): void {
@@ -78,9 +80,13 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
     if (existing.kind !== 'v') throw sqlError('42809', `"${existing.name}" is not a view`)
     requireOwner(ddl, existing.owner, KIND_WORDS.v, existing.name)
     checkReplacement(ddl, existing, columns)
+    for (const column of columns.slice(existing.columns.length))
+      checkColumnType(ddl, column.name, column.type, [existing.rowType])
     const { options: _, ...rest } = existing
     const merged = columns.map((column, i) => ({ ...existing.columns[i], ...column }))
+    const mark = ddl.editor.mark()
     redefineView(ddl, { ...rest, columns: merged, ...(options === undefined ? {} : { options }) }, query)
+    await followRowShapes(ddl, mark)
     return
   }
   const row: RelationRow = {

@@ -1,0 +1,38 @@
+/** Changes that PostgreSQL 15 refuses outright have to leave something that a dump restores. */
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { type Embedded, openEmbedded } from '../session/embedded.ts'
+
+let db: Embedded
+beforeEach(async () => {
+  db = await openEmbedded()
+})
+afterEach(() => db.close())
+
+test('USING INDEX gives each partition its key', async () => {
+  await db.ask(`CREATE TABLE p (a int) PARTITION BY LIST (a);
+    CREATE TABLE c PARTITION OF p DEFAULT PARTITION BY LIST (a); CREATE TABLE d PARTITION OF c DEFAULT;
+    CREATE UNIQUE INDEX i ON p (a); ALTER TABLE p ADD PRIMARY KEY USING INDEX i`)
+  expect(await db.ask('SELECT conname FROM pg_constraint WHERE conparentid <> 0 ORDER BY 1')).toBe(
+    'c_a_idx\nd_a_idx\nSELECT 2',
+  )
+  expect(await db.ask('INSERT INTO d VALUES (NULL)')).toContain('23502')
+  expect(await db.ask('INSERT INTO p VALUES (1), (1)')).toContain('23505')
+})
+
+test("a domain's new rule holds inside stored rows of a table's type", async () => {
+  await db.ask(`CREATE DOMAIN d int; CREATE TABLE t (a d); CREATE TABLE h (r t[]); INSERT INTO h VALUES ('{(1),()}')`)
+  expect(await db.ask('ALTER DOMAIN d ADD CHECK (VALUE > 1)')).toContain('23514')
+  expect(await db.ask('ALTER DOMAIN d SET NOT NULL')).toContain('23502')
+  expect(await db.ask('ALTER DOMAIN d ADD CHECK (VALUE > 0)')).toBe('ALTER DOMAIN')
+})
+
+test('the options of an operator class go with it', async () => {
+  await db.ask(`CREATE TABLE t (a tsvector); CREATE INDEX i ON t USING gist (a tsvector_ops (siglen = 10));
+    ALTER TABLE t ALTER a TYPE point USING NULL`)
+  expect(await db.ask(`SELECT pg_get_indexdef('i'::regclass)`)).toContain('USING gist (a)')
+})
+
+test('a view is no parent', async () => {
+  await db.ask('CREATE TABLE t (a int); CREATE VIEW v AS SELECT 1 AS a')
+  expect(await db.ask('ALTER TABLE t INHERIT v')).toContain('42809')
+})
