@@ -4,6 +4,7 @@ import type { RelationRow, SequenceRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import { missing } from './alter-target.ts'
 import {
+  current,
   type Ddl,
   defineDdl,
   lockName,
@@ -121,7 +122,7 @@ async function setOwnedBy(ddl: Ddl, row: RelationRow, names: readonly Node[]): P
   const column = findColumn(table, columnName)
   if (column === undefined) throw sqlError('42703', `column "${columnName}" of relation "${table.name}" does not exist`)
   return update(ddl, {
-    ...row,
+    ...current(ddl, row.oid),
     sequence: { ...row.sequence!, ownedBy: { table: table.oid, column: column.number, identity: false } },
   })
 }

@@ -46,7 +46,7 @@ export async function checkRows(
   message: (table: string) => string,
   named?: RelationRow,
 ): Promise<void> {
-  for (const member of membersOf(ddl.editor, table)) {
+  for (const member of membersOf(ddl.editor, current(ddl, table.oid))) {
     const condition = partitionConstraint(ddl.editor, current(ddl, table.oid), parent, bound)
     if (condition === undefined) return
     const text = `SELECT 1 FROM ONLY ${fullName(ddl, member.table)} WHERE true`

@@ -26,10 +26,10 @@ import {
   isUpgraded,
   lockPartitions,
   lockRelation,
-  lookUpRelation,
   noRelation,
   noSchema,
   openRelation,
+  requireOpen,
   requireRelationOwner,
   requireRight,
   requireUpgraded,
@@ -56,10 +56,7 @@ export function registerTriggers(): void {
 }
 
 async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
-  const found = lookUpRelation(ddl, node.relation!)
-  if (found === undefined) throw noRelation(ddl, node.relation!)
-  await lockRelation(ddl, found.oid, 'share-row-exclusive')
-  const table = ddl.editor.relation(found.oid)!
+  const table = await requireOpen(ddl, node.relation!, 'share-row-exclusive')
   const timing = timingOf(node)
   checkRelation(node, table, timing)
   const from = node.constrrel === undefined ? undefined : await openRelation(ddl, node.constrrel, 'access-share')
