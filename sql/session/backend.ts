@@ -713,7 +713,9 @@ export abstract class Backend implements ContextHost {
   }
 
   #failed(error: unknown): unknown {
-    const known = toSqlError(unlessSuspend(error), this.databaseOid)
+    let known = toSqlError(unlessSuspend(error), this.databaseOid)
+    // A function's wait for a lock is ended by cancelling it, whatever the reason.
+    if (known instanceof SqlError && known.code === '57014') known = this.#terminated ?? known
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++
     this.#interrupt = undefined
     this.strings.place(known)

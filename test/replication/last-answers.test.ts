@@ -46,8 +46,10 @@ test('a replica that is stopped waits for what it has passed on, for a time', { 
   const stopped = replica.stop()
   expect(await toldOff).toMatchObject({ code: '57P01' })
   await holder.query('select pg_advisory_unlock(1)')
-  expect(await outcomes).toEqual(['done', '08007'])
+  expect(await outcomes).toEqual(['done', '57P01'])
   await stopped
+  await holder.query('select pg_advisory_unlock(2)')
+  expect(await ask(primary, 'table t')).toEqual([[1]])
 })
 
 test('a write that has not been sent yet waits for the next primary', { timeout: LIMIT_MS }, async () => {
@@ -64,4 +66,31 @@ test('a write that has not been sent yet waits for the next primary', { timeout:
   await ask(replica, 'select pg_sleep(0.5)')
   await primary.kill()
   for (const error of errors) expect(await error).toContain('too few nodes are there to elect another one')
+})
+
+const WAITING = 'insert into t select 1 from pg_advisory_xact_lock(1)'
+
+test.each([
+  ['primary', 'stop'],
+  ['cluster', 'stop'],
+  ['primary', 'kill'],
+])('only what may commit is in doubt: %s, %s', { timeout: LIMIT_MS }, async (mode, how) => {
+  const { primary, replica } = await startPair(mode)
+  await (await connect(primary)).query('select pg_advisory_lock(1)')
+  const run = async (before: string, text: string, values: number[] = []) => {
+    const client = await connect(replica)
+    await client.query(before)
+    return await outcomeOf(client.query(text, values))
+  }
+  const certain = [run('begin', WAITING), run('begin', `${WAITING} limit $1`, [1]), run('', `begin; ${WAITING}`)]
+  const doubtful = [run('', WAITING), run('begin', `${WAITING}; /**/ END`), run('begin', `rollback; ${WAITING}`)]
+  await untilAnswer(primary, 'select count(*)::int from pg_locks where not granted', [[6]])
+  process.kill(primary.pid, 'SIGSTOP')
+  const began = performance.now()
+  const ended = how === 'stop' ? replica.stop() : primary.kill()
+  expect.soft(await Promise.all(certain)).toEqual(['57P01', '57P01', '57P01'])
+  expect.soft(performance.now() - began).toBeLessThan(8000)
+  expect.soft(await Promise.all(doubtful)).toEqual(['08007', '08007', '08007'])
+  if (how === 'stop') process.kill(primary.pid, 'SIGCONT')
+  await ended
 })

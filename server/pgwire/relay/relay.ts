@@ -45,6 +45,7 @@ import { Body, type FrameReader } from '../reader.ts'
 import type { WireSink } from '../sink.ts'
 import { Trunk } from '../trunk.ts'
 import type { Output } from '../writer.ts'
+import { CommitWatch } from './commit-watch.ts'
 import { Doubts } from './doubts.ts'
 import { type Frame, HEADER, message, unnamedParse } from './frames.ts'
 import { RelayedStatements } from './statements.ts'
@@ -76,6 +77,8 @@ const SHORT_BYTES = 128
 const PROMPT_MS = 100
 /** How often a session is set up on the primary, if the connection is lost each time. */
 const SETUPS_MAX = 3
+/** How long the primary may take to say that it has ended a session. */
+const ENDING_MS = 500
 
 /** Waits for answers that are not for the client. */
 interface Quiet {
@@ -105,9 +108,11 @@ export class Relay {
   readonly #host: RelayHost
   readonly #body = new Body()
   readonly #doubts = new Doubts()
+  readonly #commits = new CommitWatch()
   readonly statements: RelayedStatements
   /** Of the last simple query. */
   #reach: Reach | undefined
+  #sql: string | undefined
   #line: Line | undefined
   /** Its socket. */
   #trunk: Trunk | undefined
@@ -316,6 +321,7 @@ export class Relay {
     const body = this.#body.open(bytes, HEADER, bytes.length)
     if (type === PARSE) body.name()
     const sql = body.string()
+    if (type === QUERY) this.#sql = sql
     const prepared = type === PARSE ? this.statements.keep(name!, bytes, sql) : undefined
     const noted = (found: Reach): Reach => {
       if (prepared === undefined) this.#reach = found
@@ -501,6 +507,7 @@ export class Relay {
     if (reach?.leavesState === true) this.#isForGood = this.#hasStateThere = true
     if (reach !== undefined) this.#passage.forgetHere(reach)
     if (this.#chooses(frame)) this.statements.sendCloses()
+    this.#commits.sent(frame, type === QUERY ? this.#sql : this.statements.get(name)?.sql)
     this.statements.beforeSending(type, name, reach)
     if (endsBatch(type)) {
       if (type !== SYNC && this.#isUnsynced) this.#doubts.loseCount()
@@ -566,6 +573,7 @@ export class Relay {
   #isForClient(bytes: Buffer, at: number, end: number): boolean {
     const type = bytes[at]!
     if (this.#quiet !== undefined) {
+      if (type === READY) this.#commits.ready(bytes[end - 1] !== IDLE, true)
       this.#hearQuietly(this.#quiet, type)
       return false
     }
@@ -576,6 +584,7 @@ export class Relay {
       this.#isCopying = false
       while (this.#copyEnds.length > 0 && this.#copyEnds[0]! < this.#batch - this.#owed) this.#copyEnds.shift()
       this.#doubts.ready(this.#batch, this.#owed)
+      this.#commits.ready(bytes[end - 1] !== IDLE, this.#owed === 0 && !this.#isUnsynced)
       if (this.#owed === 0 && !this.#isUnsynced && bytes[end - 1] === IDLE) {
         this.#isPassing = false
         if (this.#stopWaiting === undefined) this.#passage.told(this.#isForGood)
@@ -651,14 +660,14 @@ export class Relay {
     this.#quiet = undefined
     this.#stopWaiting?.()
     if (this.#isPassing && this.#passage.isOfPrimary) this.#failQueries()
-    else if ((this.#isPassing || this.#isForGood) && this.#owed === 0 && !this.#isUnsynced)
+    else if (this.#mayCommit) this.#host.terminate(this.#unknownOutcome())
+    else if (this.#isPassing || this.#isForGood)
       this.#host.terminate(
         sqlError('57P01', 'terminating connection because the connection to the primary was lost', {
           severity: 'FATAL',
-          detail: 'No statement was under way; an open transaction was rolled back.',
+          detail: 'No commit was under way; an open transaction was rolled back.',
         }),
       )
-    else if (this.#isPassing) this.#host.terminate(this.#unknownOutcome())
   }
 
   #unknownOutcome(): SqlError {
@@ -675,16 +684,23 @@ export class Relay {
     })
   }
 
-  /** The primary has messages that it has not answered, and can finish them without the client. */
+  /** The primary has messages that it has not answered, and can commit them without the client. */
   get #mayCommit(): boolean {
-    return this.#isPassing && !this.#passage.isOfPrimary && !this.#isCopying && (this.#owed > 0 || this.#isUnsynced)
+    if (!this.#isPassing || this.#passage.isOfPrimary) return false
+    return !this.#isCopying && this.#commits.mayCommit(this.#owed, this.#isUnsynced)
   }
 
-  /** Before the session ends: waits, only once, until the client has the answers to what was passed on. */
+  /**
+   * Before the session ends: waits, only once, until the client has the answers to what may commit. After `limitMs` the primary is asked
+   * to end the statement, and its answer to that settles the outcome too.
+   */
   lastAnswers(limitMs: number): Promise<void> | undefined {
     if (!this.#mayCommit || this.#line === undefined || this.#stopWaiting !== undefined) return undefined
     return new Promise((resolve) => {
-      const timer = setTimeout(resolve, limitMs)
+      let timer = setTimeout(() => {
+        this.#passage.endThere()
+        timer = setTimeout(resolve, ENDING_MS)
+      }, limitMs)
       this.#stopWaiting = () => {
         clearTimeout(timer)
         resolve()
@@ -694,7 +710,10 @@ export class Relay {
 
   /** A client takes any error but 08007 to mean that its statement has failed. */
   farewell(wanted: SqlError): SqlError {
-    return this.#mayCommit ? this.#unknownOutcome() : wanted
+    if (this.#mayCommit) return this.#unknownOutcome()
+    // A statement that runs there would keep its locks until it ends, though nothing can come of it.
+    if (this.#isPassing && this.#line !== undefined && !this.#passage.isOfPrimary) this.#passage.endThere()
+    return wanted
   }
 
   /** The replica is gone. What was asked of it can be asked again: the session goes on. */

@@ -49,6 +49,7 @@ interface PassageHost extends Block {
   readonly catalog: Catalog
   readonly strings: Strings
   readonly identity: {
+    readonly authenticatedUser: { readonly oid: Oid }
     readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
   }
 }
@@ -215,6 +216,12 @@ export class Passage {
     const defaults = this.passesAll ? undefined : [...settings.ofCatalog()]
     const caller = { user, database, clientAddress, clientPort, pid, defaults, settings: [...settings.ofStart()] }
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
+  }
+
+  /** Terminates the session that works for this one on the primary. */
+  endThere(): void {
+    const { pid, identity } = this.#host
+    this.#cluster.signalElsewhere({ kind: 'terminate', pid, login: identity.authenticatedUser.oid })
   }
 
   /** Ends the block here, and gives the statements that make it there. `isBare`: nothing has followed its BEGIN. */
