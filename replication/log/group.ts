@@ -197,6 +197,11 @@ export class Group {
   get isChangingMembers(): boolean {
     return this.#raft.isChangingMembers
   }
+  /** This node leads, and neither a transfer nor a change of the voters is under way. */
+  get keepsLead(): boolean {
+    const { role, isTransferring, isChangingMembers, members } = this.#raft
+    return role === 'leader' && !isTransferring && !isChangingMembers && members.outgoing.size === 0
+  }
   /** How far each member's log is known to agree; only the leader knows. */
   progress(): ReadonlyMap<NodeId, { readonly match: number; readonly isActive: boolean }> {
     return this.#raft.progress

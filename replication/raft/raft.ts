@@ -332,6 +332,10 @@ export class Raft {
       this.proposeChange({ steps: [], transition: 'auto' })
   }
 
+  get isTransferring(): boolean {
+    return this.#transferTo !== undefined
+  }
+
   /** On a leader: a change of members may be in the log that is not applied. */
   get isChangingMembers(): boolean {
     return this.#membersIndex > this.log.applied

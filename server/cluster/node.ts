@@ -148,6 +148,7 @@ export class Node implements Cluster {
       folder: options.folder,
       log,
       isReplica,
+      kv: () => this.#serving.kv,
       syncTimeoutMs,
       clusterTimeoutMs,
       deadMs: () => this.#sharding.deadMs,

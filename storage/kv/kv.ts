@@ -214,6 +214,11 @@ export interface Kv {
   readonly cuts: Cuts
   /** Commits go through another log from now on; transactions go on. */
   changeLog(openLog: OpenLog, cutsIt?: boolean): Promise<void>
+  /**
+   * New commits wait while `transfer` gives the lead away; `drained` resolves when the earlier ones have their outcomes. Afterwards
+   * they go on if this node still leads, and are refused with not-leader otherwise.
+   */
+  handOver(transfer: (drained: Promise<void>) => Promise<void>): Promise<void>
   close(): Promise<void>
 }
 

@@ -482,6 +482,10 @@ export class LocalKv implements Kv {
     return lacking
   }
 
+  handOver(transfer: (drained: Promise<void>) => Promise<void>): Promise<void> {
+    return this.range.handOver(transfer)
+  }
+
   async changeLog(openLog: OpenLog, cutsIt?: boolean): Promise<void> {
     await this.cuts.changeLog(openLog, cutsIt)
     if (!this.range.isReplicated) await this.vacuum.markAll()

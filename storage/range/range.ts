@@ -136,6 +136,10 @@ export class Range {
   #isBusy = false
   #isChangingLog = false
   #queued: (() => void)[] = []
+  /** Calls of `handOver` that are under way, and the commits that wait for their end. */
+  #handovers = 0
+  readonly #heldBack: (() => void)[] = []
+  #hasHandedOver = false
   /** Loads whose rows are on their way. */
   readonly #loads = new Set<Promise<void>>()
   /** Timestamps of commits that are being tried again, or whose outcome only the next leader learns. */
@@ -179,6 +183,18 @@ export class Range {
       this.#goOn()
     }
     await this.#lead()
+  }
+
+  /** See `Kv.handOver`. */
+  async handOver(transfer: (drained: Promise<void>) => Promise<void>): Promise<void> {
+    this.#handovers++
+    try {
+      await transfer(this.untilVisible())
+    } finally {
+      this.#handovers--
+      this.#hasHandedOver ||= this.#openLog().role().kind !== 'leader'
+      for (const commit of this.#heldBack.splice(0)) commit()
+    }
   }
 
   async #connect(openLog: OpenLog): Promise<void> {
@@ -323,13 +339,14 @@ export class Range {
   }
 
   #commit(commit: Commit, done: InFlight['done'], loadId: number | undefined): void {
-    if (this.#isBusy) {
-      this.#queued.push(() => this.#commit(commit, done, loadId))
+    if (this.#isBusy || this.#handovers > 0) {
+      const waiting = this.#isBusy ? this.#queued : this.#heldBack
+      waiting.push(() => this.#commit(commit, done, loadId))
       return
     }
     const { writes } = commit
     const at = this.#timestamps.next()
-    const refused = commit.check?.(at)
+    const refused = this.#hasHandedOver ? stoppedLeading() : commit.check?.(at)
     if (refused !== undefined) {
       done(refused, at)
       return
@@ -569,11 +586,11 @@ function markOf({ at, writes }: InFlight): CommitMark | undefined {
   return writes === undefined || first === undefined ? undefined : { key: writes.keyOf(first), at }
 }
 
+const stoppedLeading = (): KvError =>
+  new KvError({ kind: 'not-leader', leader: undefined }, 'this node stopped leading')
+
 /** Whatever became of a load's page, its commit was never proposed. */
-const notCommitted = (error: KvError): KvError =>
-  error.reason.kind === 'commit-unknown'
-    ? new KvError({ kind: 'not-leader', leader: undefined }, 'this node stopped leading')
-    : error
+const notCommitted = (error: KvError): KvError => (error.reason.kind === 'commit-unknown' ? stoppedLeading() : error)
 
 export function kvError(error: Error): KvError {
   if (error instanceof KvError) return error

@@ -15,6 +15,7 @@ import { DISTRIBUTING_VERSION, versionOf } from '../../../replication/transport/
 import { changingShape } from '../../../sql/session/nodes/cluster.ts'
 import { notSupported, sqlError } from '../../../sql/types/error.ts'
 import { type NodeId, nodeId } from '../../../storage/keys/brand.ts'
+import type { Kv } from '../../../storage/kv/kv.ts'
 import type { Log } from '../../monitoring/log.ts'
 import { frameText, type Newcomer, type Welcome } from '../store/copy.ts'
 import { SETTINGS } from '../store/pieces.ts'
@@ -38,6 +39,8 @@ export interface MembershipOptions {
   readonly log: Log
   /** The open database takes no writes. */
   isReplica(): boolean
+  /** Undefined while no database is open. */
+  kv(): Kv | undefined
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
   /** In a distributed cluster: a node that is out of reach for so long is dead. */
@@ -355,7 +358,8 @@ export class Membership {
     // The next primary's commits wait for this node from the first.
     if (awaitedBy(agreement, holders, self).has(target))
       await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
-    if (this.#roster.group.members.voters.has(target)) this.#roster.group.transfer(target)
+    if (this.#roster.group.members.voters.has(target))
+      await this.#betweenCommits(() => this.#roster.group.transfer(target))
     else {
       // The only vote goes to no silent node: it has to take an entry that is younger than the request.
       const index = this.#roster.group.last.index + 1
@@ -365,12 +369,27 @@ export class Membership {
         () => this.#roster.group.applied >= index,
       )
       await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
-      this.#propose([
-        { kind: 'voter', node: target },
-        { kind: 'learner', node: self },
-      ])
+      await this.#betweenCommits(() =>
+        this.#propose([
+          { kind: 'voter', node: target },
+          { kind: 'learner', node: self },
+        ]),
+      )
     }
     await this.#awaitSuccessor(() => this.#roster.group.leader !== self)
+  }
+
+  /** A leader that steps down never learns what became of the commits that were under way. */
+  async #betweenCommits(giveLead: () => void): Promise<void> {
+    const { group, self } = this.#roster
+    const kv = this.#options.kv()
+    if (kv === undefined || group.leader !== self) return
+    await kv.handOver(async (drained) => {
+      // Commits that are stuck may be the very reason for the switchover.
+      await Promise.race([drained, sleep(this.#options.clusterTimeoutMs(), undefined, { ref: false })])
+      giveLead()
+      await this.#awaitSuccessor(() => group.leader !== self || group.keepsLead)
+    })
   }
 
   async #awaitSuccessor(isSoFar: () => boolean): Promise<void> {

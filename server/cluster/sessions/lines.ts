@@ -14,6 +14,8 @@ import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts
 const LASTING_REFUSALS: ReadonlySet<unknown> = new Set(['28000', '3D000', '55000', '42501', '22023'])
 /** More than one, since a node that was just elected may not have applied its whole log. */
 const REFUSALS_MAX = 3
+/** A primary that has handed over ends its sessions itself, and tells how their statements have ended. It has this long. */
+const LAST_WORDS_MS = 2500
 
 export interface LinesOptions {
   readonly roster: Roster
@@ -25,7 +27,8 @@ export interface LinesOptions {
 
 export class Lines {
   readonly #options: LinesOptions
-  readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica' }>()
+  /** `heardAt`: the last look at which that node led and was heard, by performance.now(). */
+  readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica'; heardAt: number }>()
   readonly #bundles = new Map<NodeId, Promise<Bundle>>()
 
   constructor(options: LinesOptions) {
@@ -122,7 +125,7 @@ export class Lines {
   }
 
   #watched(line: Line, node: NodeId, role: 'primary' | 'replica'): Line {
-    this.#open.set(line, { node, role })
+    this.#open.set(line, { node, role, heardAt: performance.now() })
     line.socket.on('close', () => this.#open.delete(line))
     return line
   }
@@ -131,8 +134,11 @@ export class Lines {
   endDead(): void {
     const { roster, syncTimeoutMs } = this.#options
     const { leader } = roster.group
-    for (const [{ socket }, { node, role }] of this.#open) {
-      const isReplaced = role === 'primary' && leader !== undefined && leader !== node
+    for (const [{ socket }, open] of this.#open) {
+      const { node, role } = open
+      if (leader === node && roster.absentMs(node) === 0) open.heardAt = performance.now()
+      const hasHadTime = performance.now() - open.heardAt >= LAST_WORDS_MS
+      const isReplaced = role === 'primary' && leader !== undefined && leader !== node && hasHadTime
       const isGone = roster.absentMs(node) >= syncTimeoutMs()
       if (isReplaced || isGone) socket.destroy()
     }

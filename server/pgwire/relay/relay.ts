@@ -116,6 +116,8 @@ export class Relay {
   #line: Line | undefined
   /** Its socket. */
   #trunk: Trunk | undefined
+  /** The session there has said its last word, and its socket has yet to close. */
+  #hasEndedThere = false
   #hasCalled = false
   /** What a query of this connection's own has failed with, when the line was last lost. */
   #loss: SqlError | undefined
@@ -443,6 +445,7 @@ export class Relay {
       line.socket.on('close', () => this.#lost(line))
       // Throws when the session was ended during the wait: this very node may be the primary now.
       await this.#host.session.sync(this.#host.sink)
+      this.#throwIfLost()
     }
     const { settings, token, discards } = this.#passage
     const asked: string[] = []
@@ -491,12 +494,18 @@ export class Relay {
     )
   }
 
-  #sendQuietly(messages: readonly Buffer[], until: number): Promise<void> {
-    return new Promise((resolve, reject) => {
+  async #sendQuietly(messages: readonly Buffer[], until: number): Promise<void> {
+    await new Promise<void>((resolve, reject) => {
       this.#quiet = { resolve, reject, until, failed: false }
       for (const each of messages) this.#trunk!.write(each)
       this.flush()
     })
+    this.#throwIfLost()
+  }
+
+  /** The end of the session there may have come together with what was waited for. */
+  #throwIfLost(): void {
+    if (this.#line === undefined && this.#loss !== undefined) throw this.#loss
   }
 
   #send(frame: Frame): MaybePromise<boolean> {
@@ -562,6 +571,11 @@ export class Relay {
     const { output } = this.#host
     output.flush()
     if (!this.#mayCommit) this.#stopWaiting?.()
+    // A statement that was still sent there would get no answer, and seem to be in doubt.
+    if (this.#hasEndedThere && this.#line !== undefined) {
+      this.#trunk!.destroy()
+      this.#lost(this.#line)
+    }
     const slow = this.#trunk && output.flow()
     if (slow !== undefined) this.#trunk?.holdFor(slow)
   }
@@ -608,7 +622,10 @@ export class Relay {
       if (name === LEFTOVERS || name === COMMITTING || name === SIGNATURE) return false
     }
     // Nobody has asked for it: that session ends by itself.
-    else if (type === ERROR && !this.#isPassing && !this.#isForGood) return false
+    else if (type === ERROR && !this.#isPassing && !this.#isForGood) {
+      this.#hasEndedThere = true
+      return false
+    }
     if (type === ERROR) {
       if (bytes.subarray(at, end).includes(FATAL)) {
         // That session ends, not the client's.
@@ -653,6 +670,7 @@ export class Relay {
     if (this.#line !== line) return
     this.#doubts.end()
     this.#line = this.#trunk = undefined
+    this.#hasEndedThere = false
     this.#parts = []
     this.#partsBytes = 0
     this.#loss = sqlError('57P03', 'the other node has closed the connection')
