@@ -615,6 +615,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   /** Reports the error and puts the conversation where the protocol has it next. */
   #failed(thrown: unknown): Promise<void> | undefined {
+    const repeated = this.#relay?.repeatThere(thrown)
+    if (repeated !== undefined) return repeated
     const outOfStep = this.#copy?.outOfStep === true
     this.#copy = undefined
     const session = this.#session!

@@ -29,6 +29,8 @@ export class Output {
   #writer: ResettableByteWriter | undefined
   /** Something was written that the client waits for: the end of a turn must flush. */
   #due = false
+  /** Bytes that have left the buffer. */
+  #goneBytes = 0
   #encode: ResettableByteWriter['encode']
   /** While the pump has the socket. */
   pumped: Pumping | undefined
@@ -65,6 +67,19 @@ export class Output {
     if (this.#writer !== undefined) this.#writer.encode = encode
   }
 
+  /** How many bytes were ever written. */
+  get position(): number {
+    return this.#goneBytes + (this.#writer?.length ?? 0)
+  }
+  /** Nothing has left that was written from there on. */
+  holds(position: number): boolean {
+    return position >= this.#goneBytes
+  }
+  /** Forgets what it holds from there on. */
+  takeBack(position: number): void {
+    this.#writer?.truncate(position - this.#goneBytes)
+  }
+
   /** The client waits for what has been written so far. */
   due(): void {
     this.#due = true
@@ -78,6 +93,7 @@ export class Output {
     this.#due = false
     const writer = this.#writer
     if (writer === undefined) return
+    this.#goneBytes += writer.length
     if (this.#sent(writer.buffer, writer.length)) this.#giveBack(writer)
     else this.#writer = undefined
   }
@@ -105,6 +121,7 @@ export class Output {
     this.#due = false
     const writer = this.#writer
     if (writer === undefined) return ''
+    this.#goneBytes += writer.length
     const text = writer.buffer.latin1Slice(0, writer.length)
     this.#giveBack(writer)
     return text
@@ -173,6 +190,7 @@ export class Output {
 
   /** Forgets what was not sent. */
   discard(): void {
+    this.#goneBytes = this.position
     this.#writer = undefined
     this.#due = false
   }

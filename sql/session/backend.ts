@@ -719,7 +719,7 @@ export abstract class Backend implements ContextHost {
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++
     this.#interrupt = undefined
     this.strings.place(known)
-    this.log.failed(known)
+    if (this.passage?.isRepeatedAfter?.(known) !== true) this.log.failed(known)
     this.transaction.fail()
     this.idle()
     return known

@@ -17,6 +17,8 @@ const STATEMENTS = [
   "insert into t values (length(current_setting('app.tenant'))) returning n",
   'insert into t values (null)',
   'delete from t where n > 1',
+  'select hides(2)',
+  'select hides(null)',
   "select set_config('app.tenant', 'a longer one', true)",
 ]
 const COMMANDS = [
@@ -113,6 +115,11 @@ async function pair(): Promise<readonly [TestServer, TestServer]> {
   const start = nodeStarter()
   const primary = await start('primary', '--mode', 'primary')
   await ask(primary, 'create schema talk; create table talk.t (n int not null)')
+  await ask(
+    primary,
+    `create function talk.writes(int) returns int language sql as 'insert into talk.t values ($1) returning n';
+    create function talk.hides(int) returns int stable language plpgsql as 'begin return talk.writes($1); end'`,
+  )
   const replica = await start('replica', '--mode', 'replica', ...following(primary))
   await waitForReplicas(primary, '1h')
   return [primary, replica]

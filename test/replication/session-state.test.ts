@@ -248,7 +248,7 @@ test.each([
   [[...STAYS, LOCKS[0]!], '25006'],
   [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
   [['begin read only', 'table t', 'set transaction read write'], '0A000'],
-  [['select hides()'], '25006'],
+  [['select hides()'], '[[true]]'],
   [['begin read only', 'set local a.b = 1', 'lock t in access share mode', 'select node()'], '[[true]]'],
   [['begin isolation level serializable read only', 'select node()'], '[[false]]'],
   [['begin read only', 'set transaction isolation level serializable', 'select node()'], '[[false]]'],

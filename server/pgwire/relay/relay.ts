@@ -48,6 +48,7 @@ import type { Output } from '../writer.ts'
 import { CommitWatch } from './commit-watch.ts'
 import { Doubts } from './doubts.ts'
 import { type Frame, HEADER, message, unnamedParse } from './frames.ts'
+import { LocalTry } from './local-try.ts'
 import { RelayedStatements } from './statements.ts'
 
 const char = (text: string): number => text.charCodeAt(0)
@@ -61,6 +62,7 @@ const OF_PORTAL: ReadonlySet<number> = new Set([DESCRIBE, EXECUTE, CLOSE, FLUSH]
 /** Each is answered with a ReadyForQuery. */
 const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 const PARSE_COMPLETE = char('1')
+const BIND_COMPLETE = char('2')
 const CLOSE_COMPLETE = char('3')
 const COPY_IN = char('G')
 const ERROR = char('E')
@@ -157,6 +159,10 @@ export class Relay {
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
   #quiet: Quiet | undefined
+  /** The statement that is being answered here, while it could still go to the primary. */
+  #try: LocalTry | undefined
+  /** A Bind was sent there whose answer the client has had from here. */
+  #isRebinding = false
   /** Set once the session is ending: stops the wait for the primary's last answers. */
   #stopWaiting: (() => void) | undefined
   #parts: Buffer[] = []
@@ -170,6 +176,7 @@ export class Relay {
       batch: () => this.#batch,
       write: (bytes) => this.#trunk!.write(bytes),
     })
+    passage.isRepeatedAfter = (error) => this.#try?.isRepeatedAfter(error) === true
     passage.cancel = () => {
       if (this.#isPassing) this.#line?.cancel()
     }
@@ -191,6 +198,7 @@ export class Relay {
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
     if (type === TERMINATE) return false
+    if (this.#try !== undefined && !this.#try.goOnWith(type, buffer, start, end)) this.#try = undefined
     const answered = ROUTED.has(type) ? this.#doubts.before(this.#batch) : undefined
     if (answered !== undefined) {
       const bytes = Buffer.from(buffer.subarray(start - HEADER, end))
@@ -288,7 +296,31 @@ export class Relay {
     this.#isInBatch = !endsBatch(frame.type)
     const name = this.#statementOf(frame)
     const reach = this.#reachOf(frame, name)
+    const isKnown = frame.type === QUERY || this.statements.get(name) !== undefined
+    if (isKnown && reach?.runsOnce !== true && this.#passage.mayRepeatThere)
+      this.#try = new LocalTry(frame, this.#passage, this.#host.output)
     return this.statements.beforeAnswerHere(frame.type, name, reach)?.then(() => false) ?? false
+  }
+
+  /** After any error here. A promise: the statement has turned out to write, and the primary answers it instead. */
+  repeatThere(error: unknown): Promise<void> | undefined {
+    const tried = this.#try
+    this.#try = undefined
+    return tried?.isRepeatedAfter(error) === true ? this.#repeat(tried) : undefined
+  }
+
+  async #repeat(tried: LocalTry): Promise<void> {
+    const { execute } = tried
+    // A copy, or a Parse would count as the one that has failed.
+    const first = { ...tried.first, bytes: Buffer.from(tried.first.bytes) }
+    tried.takeBack()
+    this.statements.forgetDoomed()
+    if (execute !== undefined) this.statements.pinSignature(this.#statementOf(first)!)
+    await this.#note(first)
+    if (!(await this.#begin())) throw sqlError('57P03', 'no primary answers')
+    this.#isRebinding = execute !== undefined
+    this.#isInBatch = false
+    await Promise.all([this.#send(first), execute && this.#send(execute)])
   }
 
   // ── What belongs where ─────────────────────────────────────────────────────────────────────────────────────────
@@ -590,6 +622,10 @@ export class Relay {
       if (type === READY) this.#commits.ready(bytes[end - 1] !== IDLE, true)
       this.#hearQuietly(this.#quiet, type)
       return false
+    }
+    if (this.#isRebinding && (type === BIND_COMPLETE || type === ERROR)) {
+      this.#isRebinding = false
+      if (type === BIND_COMPLETE) return false
     }
     this.#doubts.hear(bytes, at, end)
     if (type === READY) {

@@ -182,6 +182,12 @@ export class RelayedStatements {
     if (unnamed !== undefined) unnamed.isThere = false
   }
 
+  /** Its portal was described here and will run there: even the unnamed statement has to give the same columns. */
+  pinSignature(name: string): void {
+    const prepared = this.#prepared.get(name)!
+    prepared.signature ??= this.#session.signatureOf?.(name)
+  }
+
   /** Of those that were closed or lost here. */
   sendCloses(): void {
     if (this.#toClose.size > 0) for (const closed of [...this.#toClose]) this.#closeThere(closed)
@@ -253,7 +259,7 @@ export class RelayedStatements {
       this.#takeNameThere(name)
       this.#toClose.add(name)
     }
-    if (name !== '') {
+    if (name !== '' || prepared.signature !== undefined) {
       this.#keepSignature(name, prepared)
       this.#there.write(message(CLOSE, Buffer.from(`P${SIGNATURE}${prepared.signature?.rowsDigest ?? ''}\0`)))
       this.#there.doubts.add({ batch: this.#there.batch(), isForClient: false, undo() {} })

@@ -42,6 +42,7 @@ interface PassageHost extends Block {
   readonly extended: { closePortal(name: string): void }
   readonly prepared: Map<string, { readonly fromSql: boolean }>
   readonly sequences: { readonly discards: number }
+  readonly runner: { readonly doneOutside: number }
   readonly pid: number
   readonly kv: Pick<Kv, 'now'>
   /** 0 as long as the session has made no temporary object. */
@@ -68,6 +69,8 @@ export class Passage {
   #hasLeft = false
   /** Ends what runs on the primary for this session. */
   cancel: (() => void) | undefined
+  /** Whether the statement that has just failed here goes to the primary: then nobody is to hear of the error. */
+  isRepeatedAfter: ((error: unknown) => boolean) | undefined
 
   constructor(host: PassageHost, cluster: Cluster) {
     this.#host = host
@@ -111,6 +114,17 @@ export class Passage {
     if (transaction.inBlock || settings.quick.defaultReadOnly) return false
     const level = transaction.block === 'idle' ? settings.quick.defaultIsolation : transaction.isolationName
     return level === 'repeatable read' || level === 'serializable'
+  }
+
+  /** The next statement may write, and should it fail here, nothing of those before it is rolled back that it would miss on the primary. */
+  get mayRepeatThere(): boolean {
+    const { transaction, settings } = this.#host
+    return !transaction.inBlock && !settings.quick.defaultReadOnly && !settings.hasUncommitted && this.passesWrites
+  }
+
+  /** Grows whenever a statement has done something on another server. */
+  get doneOutside(): number {
+    return this.#host.runner.doneOutside
   }
 
   /** `isForGood`: something of the session is there that is not here. */

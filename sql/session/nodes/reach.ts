@@ -21,6 +21,8 @@ export interface Reach {
   readonly isQuery: boolean
   /** It is one of the statements that read on a replica. */
   readonly takesSnapshot: boolean
+  /** It may do what no rollback takes back, such as COMMIT or FETCH. */
+  readonly runsOnce?: boolean
   /** Prepared statements that are gone afterwards. */
   readonly deallocates?: 'all' | readonly string[] | undefined
   /** Cursors that are gone afterwards, or whose names are those of new ones. */
@@ -59,6 +61,7 @@ const WRITES: ReadonlySet<string> = new Set([
   'CreateTableAsStmt',
   'intoClause',
 ])
+const REPEATABLE: ReadonlySet<string> = new Set(['ExplainStmt', 'VariableSetStmt', 'VariableShowStmt'])
 const SETS: ReadonlySet<string> = new Set(['VariableSetStmt', 'DiscardStmt'])
 const LEAVES_STATE: ReadonlySet<string> = new Set(['PrepareStmt', 'ListenStmt', 'UnlistenStmt'])
 
@@ -123,6 +126,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     sets,
     isQuery,
     takesSnapshot: nodes.some((node) => DEPENDS.has(Object.keys(node)[0]!)),
+    runsOnce: !nodes.every((node) => reads(node) || REPEATABLE.has(Object.keys(node)[0]!)),
     deallocates: endedBy(nodes, statementOf),
     closes: endedBy(nodes, cursorOf),
     ...named,

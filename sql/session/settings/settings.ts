@@ -327,6 +327,9 @@ export class SessionSettings {
     }
     return changes.reverse()
   }
+  get hasUncommitted(): boolean {
+    return this.#undo.length > 0
+  }
   /** ROLLBACK TO: undoes what was set since. */
   undoTo(mark: number): void {
     while (this.#undo.length > mark) this.#restore(this.#undo.pop()!)
