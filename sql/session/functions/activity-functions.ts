@@ -6,12 +6,12 @@ import { Suspend } from '../../executor/suspend.ts'
 import { sqlError } from '../../types/error.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { parseNumeric } from '../../types/number/numeric-type.ts'
-import type { Int64, Value } from '../../types/value.ts'
+import { ArrayValue, type Int64, type Value } from '../../types/value.ts'
 import type { Backend, Server } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import { type Activity, type Notified, PREPARATION, type Signal } from '../nodes/cluster.ts'
 import { sendersOf } from './cluster-functions.ts'
-import { awaitedLockType } from './lock-functions.ts'
+import { awaitedLockType, blockersOf } from './lock-functions.ts'
 import { ofSession, rowsOfSession, valuesOfSession } from './session-function.ts'
 
 const SIGNAL_BACKEND = oid(4200)
@@ -66,6 +66,7 @@ export const activityOf = (backend: Backend): Activity => ({
   pid: backend.pid,
   login: loginOf(backend),
   isPassedOn: backend.identity.options.isPassedOn === true,
+  blockers: backend.waits.waiting === 'Lock' ? blockersOf(backend, backend.pid) : [],
 })
 
 function rowOf(backend: Backend): Activity['row'] {
@@ -124,6 +125,12 @@ function elsewhere({ server: { cluster }, statistics }: Backend): readonly Activ
   const seen = statistics.sessions(() => cluster.sessionsElsewhere())
   if (seen instanceof Promise) throw new Suspend(seen, 'IPC')
   return seen
+}
+
+/** Writers wait on the primary, which therefore has nobody to ask. */
+function blockersAnywhere(session: Backend, pid: number): number[] {
+  const others = session.server.cluster?.isReplica === true ? elsewhere(session) : []
+  return [...blockersOf(session, pid), ...others.flatMap((each) => (each.pid === pid ? (each.blockers ?? []) : []))]
 }
 
 /** One row for a session that works on two nodes: its client's connection, and its latest statement. */
@@ -226,6 +233,7 @@ const byId = (get: (backend: Backend, session: Backend) => Value): FunctionBody 
 export const ACTIVITY_FUNCTIONS: FunctionTable = {
   ...rowsOfSession('pg_stat_get_activity', activityRows),
   ...rowsOfSession('pg_prepared_xact', ({ server }) => server.prepared.rows()),
+  pg_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(blockersAnywhere(session, pid))),
   pg_cancel_backend: ofSession((session, pid: number) =>
     send(session, 'cancel', pid, ['cancel superuser query', 'query is being canceled']),
   ),

@@ -86,7 +86,7 @@ function variants(): Record<string, FunctionBody> {
 // ── Who holds what ───────────────────────────────────────────────────────────────────────────────────────────────
 
 /** Whose locks it waits for, or whose transaction's end. */
-function blockersOf({ kv, server }: Backend, pid: number): number[] {
+export function blockersOf({ kv, server }: Backend, pid: number): number[] {
   const awaited = server.backends.get(pid)?.awaitedEnd
   return [...kv.blockersOf(pid), ...(awaited === undefined ? [] : [awaited])]
 }
@@ -173,7 +173,6 @@ export const LOCK_FUNCTIONS: FunctionTable = {
     session.kv.unlockSessionAll(session.pid)
     return ''
   }),
-  pg_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(blockersOf(session, pid))),
   pg_safe_snapshot_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(awaitedForSafety(session, pid))),
   pg_isolation_test_session_is_blocked: ofSession((session, pid: number, by: ArrayValue) => {
     // isolationtester relies on a blocked session having sent its notices.

@@ -61,6 +61,8 @@ export interface Activity {
   readonly login: Oid
   /** Its client is connected to another node. */
   readonly isPassedOn: boolean
+  /** The sessions whose locks it waits for. Nodes of earlier releases do not tell. */
+  readonly blockers?: readonly number[]
 }
 
 /** Whoever sends it has checked the right to signal sessions of `login`; a client's own request brings the session's secret instead. */
