@@ -420,6 +420,8 @@ class Node implements EmbeddedDatabase, Server {
     if (!role.canLogin)
       throw sqlError('28000', `role "${options.user}" is not permitted to log in`, { severity: 'FATAL' })
     const shared = this.catalogs.catalog(NO_DATABASE)
+    if (options.callerDatabase !== undefined && shared.database(options.callerDatabase) === undefined)
+      throw sqlError('57P04', `database "${options.database}" was dropped`, { severity: 'FATAL' })
     const row = shared.databaseByName(options.database)
     if (row === undefined)
       throw sqlError('3D000', `database "${options.database}" does not exist`, { severity: 'FATAL' })

@@ -214,6 +214,8 @@ export interface ConnectOptions {
   readonly isSteering?: boolean
   /** That session's process id, which this one takes too. */
   readonly callerPid?: number
+  /** That session's database, whose name may belong to another one by now. */
+  readonly callerDatabase?: Oid
   /** What database and role had set when that session began: they count in place of what is set now. */
   readonly defaults?: readonly Layer[]
   /** Called with asynchronous notices when no statement is running. */

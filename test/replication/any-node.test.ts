@@ -1,4 +1,5 @@
 /** A session whose work is passed on sees what one of the primary would. */
+import pg from 'pg'
 import { expect, test } from 'vitest'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
@@ -23,4 +24,23 @@ test.each(MODES)('pg_blocking_pids: %s', { timeout: LIMIT_MS }, async (mode) => 
   expect(await ask(replica, `select pg_blocking_pids(${pid})`)).toEqual([[[]]])
   await holder.query('commit')
   await waiting
+})
+
+test.each(MODES)('DROP DATABASE WITH (FORCE): %s', { timeout: LIMIT_MS }, async (mode) => {
+  const { primary, replica } = await startPair(mode)
+  for (const afterwards of ['', 'create database d']) {
+    await ask(replica, 'create database d')
+    const client = new pg.Client({ host: replica.host, port: replica.port, user: 'postgres', database: 'd' })
+    const errors: unknown[] = []
+    client.on('error', (error) => errors.push(error))
+    const ended = new Promise<void>((resolve) => client.on('end', resolve))
+    await client.connect()
+    await client.query('create table early ()')
+    await ask(primary, 'drop database d with (force)')
+    await ask(primary, afterwards)
+    await new Promise((resolve) => client.query('create table late ()', (error) => resolve(errors.push(error))))
+    // A replica may have noticed by itself.
+    expect(errors[0]).toMatchObject({ code: mode === 'cluster' ? '57P01' : expect.stringMatching(/57P0[14]/) })
+    await ended
+  }
 })

@@ -23,6 +23,8 @@ export const CLIENT_USER = 'alopex.client_user'
 export const CLIENT_PID = 'alopex.client_pid'
 /** JSON in base64. To an earlier release it is a setting without a meaning. */
 export const CLIENT_DEFAULTS = 'alopex.client_defaults'
+/** Its OID. An earlier release keeps it as a setting, and its RESET ALL would fail on an unknown one that begins with `alopex.`. */
+export const CLIENT_DATABASE = 'alopex_client.database'
 const INVITED_MS = 3_600_000
 
 export const memberLogin = (secret: Buffer): Login => ({

@@ -10,8 +10,9 @@ import { addressOf, type Contact } from '../members/contact.ts'
 import { type Roster, SILENCE_MS } from '../members/roster.ts'
 import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts'
 
+const DROPPED = '57P04'
 /** The role or the database is gone or closed, or a setting is no longer allowed: waiting does not help. */
-const LASTING_REFUSALS: ReadonlySet<unknown> = new Set(['28000', '3D000', '55000', '42501', '22023'])
+const LASTING_REFUSALS: ReadonlySet<unknown> = new Set(['28000', '3D000', '55000', '42501', '22023', DROPPED])
 /** More than one, since a node that was just elected may not have applied its whole log. */
 const REFUSALS_MAX = 3
 /** A primary that has handed over ends its sessions itself, and tells how their statements have ended. It has this long. */
@@ -39,6 +40,7 @@ export class Lines {
     const { roster } = this.#options
     let why: string | undefined
     let refusals = 0
+    let isDropped = false
     for (const began = performance.now(); ; ) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
@@ -46,12 +48,18 @@ export class Lines {
         const way = this.#wayOf(caller, 'primary')
         const calling = this.#callPrimary(leader, primary, way).catch((error: Error) => {
           why = error.message
+          isDropped = error.cause === DROPPED
           if (LASTING_REFUSALS.has(error.cause)) refusals++
           return undefined
         })
         const line = await this.#whileItLeads(leader, calling)
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
+      if (refusals >= REFUSALS_MAX && isDropped)
+        throw sqlError('57P01', 'terminating connection due to administrator command', {
+          severity: 'FATAL',
+          detail: `Database "${caller.database}" was dropped.`,
+        })
       if (refusals >= REFUSALS_MAX)
         throw sqlError('57P03', 'the primary no longer accepts this session', { detail: why, hint: 'Connect again.' })
       const waited = performance.now() - began

@@ -15,8 +15,9 @@ import type {
 import { MOVED_TO } from '../../../sql/session/settings/cluster.ts'
 import type { Layer } from '../../../sql/session/settings/settings.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
+import { oid } from '../../../storage/keys/brand.ts'
 import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../../maintenance-database.ts'
-import { CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, type Entrance } from '../members/entrance.ts'
+import { CLIENT_DATABASE, CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, type Entrance } from '../members/entrance.ts'
 
 const EXPECT_MS = 2000
 
@@ -68,9 +69,12 @@ export class Switchboard implements Database {
       return inMaintenanceDatabase((database) => this.#ready.connect({ ...own, database }), named)
     }
     const parameters = new Map(
-      [...options.parameters].filter(([name]) => ![CLIENT_USER, CLIENT_PID, CLIENT_DEFAULTS].includes(name)),
+      [...options.parameters].filter(
+        ([name]) => ![CLIENT_USER, CLIENT_PID, CLIENT_DATABASE, CLIENT_DEFAULTS].includes(name),
+      ),
     )
     const pid = options.parameters.get(CLIENT_PID)
+    const database = options.parameters.get(CLIENT_DATABASE)
     const defaults = options.parameters.get(CLIENT_DEFAULTS)
     return this.#ready.connect({
       ...options,
@@ -78,6 +82,7 @@ export class Switchboard implements Database {
       user: decodeURIComponent(client),
       isPassedOn: true,
       ...(pid && { callerPid: Number(pid) }),
+      ...(database && { callerDatabase: oid(Number(database)) }),
       ...(defaults && { defaults: JSON.parse(Buffer.from(defaults, 'base64').toString()) as Layer[] }),
     })
   }

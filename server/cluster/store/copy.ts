@@ -23,7 +23,14 @@ import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
 import type { TlsFiles } from '../../pgwire/tls-channel.ts'
 import { pumpIsBuilt } from '../../socket-pump.ts'
 import { addressOf } from '../members/contact.ts'
-import { CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, memberLogin, tokenLogin } from '../members/entrance.ts'
+import {
+  CLIENT_DATABASE,
+  CLIENT_DEFAULTS,
+  CLIENT_PID,
+  CLIENT_USER,
+  memberLogin,
+  tokenLogin,
+} from '../members/entrance.ts'
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
@@ -162,9 +169,9 @@ export async function callThrough(bundle: Bundle, node: Address, call: Call): Pr
 /** A start-up packet has 10,000 bytes. Where the defaults do not fit beside the client's settings, the other node takes those that it has now. */
 const SETTINGS_BYTES_MAX = 9000
 
-function parametersOf({ user, pid, settings, defaults }: Call): readonly (readonly [string, string])[] {
+function parametersOf({ user, pid, databaseOid, settings, defaults }: Call): readonly (readonly [string, string])[] {
   // The client has no say in who it is there.
-  const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex\.client_/i.test(name))
+  const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex(?:\.client_|_client\.)/i.test(name))
   const coded = defaults && Buffer.from(JSON.stringify(defaults)).toString('base64')
   // Each character may need an escape.
   const room = SETTINGS_BYTES_MAX - 2 * Buffer.byteLength(JSON.stringify(own))
@@ -172,6 +179,7 @@ function parametersOf({ user, pid, settings, defaults }: Call): readonly (readon
     ...own,
     ...(coded === undefined || coded.length > room ? [] : [[CLIENT_DEFAULTS, coded] as const]),
     [CLIENT_USER, encodeURIComponent(user)],
+    [CLIENT_DATABASE, `${databaseOid}`],
     ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`] as const]),
   ]
 }

@@ -83,6 +83,7 @@ export interface Notified {
 export interface Caller {
   readonly user: string
   readonly database: string
+  readonly databaseOid: Oid
   readonly pid: number
   readonly clientAddress: string | undefined
   readonly clientPort: number | undefined

@@ -44,6 +44,7 @@ interface PassageHost extends Block {
   readonly sequences: { readonly discards: number }
   readonly runner: { readonly doneOutside: number }
   readonly pid: number
+  readonly databaseOid: Oid
   readonly kv: Pick<Kv, 'now'>
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
@@ -51,7 +52,7 @@ interface PassageHost extends Block {
   readonly strings: Strings
   readonly identity: {
     readonly authenticatedUser: { readonly oid: Oid }
-    readonly options: Omit<Caller, 'pid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
+    readonly options: Omit<Caller, 'pid' | 'databaseOid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
   }
 }
 
@@ -224,11 +225,20 @@ export class Passage {
 
   /** undefined: no replica can be asked, and the primary answers itself. */
   connect(): Promise<Line | undefined> {
-    const { pid, settings, identity } = this.#host
+    const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
     // A session that passes all on has no second half to agree with.
     const defaults = this.passesAll ? undefined : [...settings.ofCatalog()]
-    const caller = { user, database, clientAddress, clientPort, pid, defaults, settings: [...settings.ofStart()] }
+    const caller = {
+      user,
+      database,
+      databaseOid,
+      clientAddress,
+      clientPort,
+      pid,
+      defaults,
+      settings: [...settings.ofStart()],
+    }
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
