@@ -215,9 +215,12 @@ export class Balancer {
     const { kv, survey, settings } = this.#options
     if (at === 'border') return range.border
     if (at === 'writes') return partingKey(await sampleWrites(kv, range))
+    const { rangeBytes } = settings().limits
+    const [bytes = 0] = await this.census.measure([[range.state, range.inUse]])
+    if (bytes <= rangeBytes) return undefined
     const holder = this.census.holderOf(range.state)
     // The estimate counts old versions too, which go by themselves.
-    return holder && (await survey.middle(holder, range, settings().limits.rangeBytes))
+    return holder && (await survey.middle(holder, range.inUse, rangeBytes))
   }
 
   /** Where they lie apart, the smaller one goes to the other. */

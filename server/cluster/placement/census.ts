@@ -11,7 +11,7 @@ import type { EmbeddedDatabase } from '../../../sql/embedded/database.ts'
 import type { TableExtent } from '../../../sql/embedded/extents.ts'
 import type { Job } from '../../../sql/session/nodes/sharding.ts'
 import type { Key, NodeId, RangeId } from '../../../storage/keys/brand.ts'
-import type { KeySpan } from '../../../storage/keys/map.ts'
+import { type KeySpan, overlap } from '../../../storage/keys/map.ts'
 import type { Kv, RangeState } from '../../../storage/kv/kv.ts'
 import type { Wish } from '../../../storage/router/reshaping.ts'
 import type { Roster } from '../members/roster.ts'
@@ -34,6 +34,8 @@ export interface Settings {
 export interface CountedRange extends RangeFacts, KeySpan {
   readonly state: RangeState
   readonly tables: readonly string[]
+  /** From its first table to its last. What lies around that was dropped, and stays only for a snapshot or a backup. */
+  readonly inUse: KeySpan
   readonly border: Key | undefined
   /** Milliseconds a second that its writes have waited for its log. */
   readonly waitedMs: number
@@ -202,6 +204,7 @@ export class Census {
         to,
         state,
         tables: extents.flatMap(({ name }) => name ?? []),
+        inUse: overlap(state, { from: extents[0]?.from ?? from, to: extents.at(-1)?.to ?? to }),
         holders,
         leader: holders.includes(meant) && isAlive(meant) ? meant : leader,
         isPlaced: placement !== undefined,
