@@ -32,6 +32,8 @@ const COMMANDS = [
   'deallocate a; deallocate b',
   'reset all',
   'listen here',
+  'execute a',
+  'execute b',
 ]
 const NAMES = ['a', 'b', 'c']
 const PG_CLIENT_ENCODING = 810

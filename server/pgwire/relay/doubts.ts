@@ -13,6 +13,8 @@ interface Doubt {
   /** One of them answers a deallocation. Without: it is a Parse or a Close. */
   readonly tags?: readonly string[]
   readonly isForClient: boolean
+  /** A Query follows in its batch, and no Sync. */
+  readonly isBeforeQuery?: boolean
   undo(): void
   /** Called with the signature that comes ahead of a ParseComplete. */
   learn?(signature: Signature): void
@@ -46,6 +48,16 @@ export class Doubts {
 
   learn(signature: Signature): void {
     this.#open.find(({ tags }) => tags === undefined)?.learn?.(signature)
+  }
+
+  /** At an error in that batch: the other node now skips the client's Query, and waits for a Sync that nobody has sent. */
+  needsSync(batch: number): boolean {
+    return this.#open.some((doubt) => doubt.isBeforeQuery === true && doubt.batch === batch)
+  }
+
+  /** False: later batches do not wait for those in doubt. */
+  get isCounted(): boolean {
+    return this.#isCounted
   }
 
   /** Of each other message. */

@@ -387,8 +387,12 @@ export class Relay {
     }
     if (frame.type === BIND || frame.type === DESCRIBE) {
       // A portal is described where it was bound.
-      const known = this.statements.get(this.#statementOf(frame))
-      if (known === undefined) return false
+      const name = this.#statementOf(frame)
+      if (name === undefined) return false
+      const known = this.statements.get(name)
+      // PREPARE may have made it there.
+      if (known === undefined)
+        return name !== '' && this.#isForGood && !this.#passage.hasPrepared(name) && leaves(ANYWHERE)
       if (this.#passage.passesAll) return this.#host.session.transactionStatus === 'I'
       const reach = this.#passage.reach(known.sql)
       const decide = (found: Reach): boolean => leaves(frame.type === BIND ? this.#withWhatFollows(found) : found)
@@ -505,9 +509,13 @@ export class Relay {
       this.#owed++
       this.#batch++
       this.#isUnsynced = false
-      this.#trunk!.write(message(SYNC, Buffer.alloc(0)))
-      this.flush()
+      this.#sendSync()
     })
+  }
+
+  #sendSync(): void {
+    this.#trunk?.write(message(SYNC, Buffer.alloc(0)))
+    this.flush()
   }
 
   /** A simple query of this connection's own. */
@@ -548,6 +556,10 @@ export class Relay {
     if (reach?.leavesState === true) this.#isForGood = this.#hasStateThere = true
     if (reach !== undefined) this.#passage.forgetHere(reach)
     if (this.#chooses(frame)) this.statements.sendCloses()
+    const executes = type === CLOSE ? undefined : (reach ?? this.statements.get(name)?.reach)?.executes
+    // Should that fail before a Query, a Sync has to follow before anything else does.
+    if (executes !== undefined && (type !== QUERY || (!this.#isUnsynced && this.#doubts.isCounted)))
+      this.statements.sendExecuted(executes, type === QUERY)
     this.#commits.sent(frame, type === QUERY ? this.#sql : this.statements.get(name)?.sql)
     this.statements.beforeSending(type, name, reach)
     if (endsBatch(type)) {
@@ -667,7 +679,7 @@ export class Relay {
         // That session ends, not the client's.
         if (this.#passage.isOfPrimary) return false
         this.hasSaidGoodbye = this.#committing === undefined
-      }
+      } else if (this.#doubts.needsSync(this.#batch - this.#owed)) this.#sendSync()
       this.#hasFailed = true
     }
     return true
@@ -677,8 +689,7 @@ export class Relay {
     if (type === ERROR) quiet.failed = true
     if (quiet.failed && quiet.until !== READY) {
       quiet.until = READY
-      this.#trunk?.write(message(SYNC, Buffer.alloc(0)))
-      this.flush()
+      this.#sendSync()
     }
     if (type !== quiet.until) return
     this.#quiet = undefined

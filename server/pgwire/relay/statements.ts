@@ -124,7 +124,19 @@ export class RelayedStatements {
     if (reach?.deallocates !== undefined) this.#doom(this.#named(reach.deallocates), name)
     const known = this.get(name)
     if (type === PARSE) this.#beforeParseHere(name!, known!)
-    if (type === PARSE || known === undefined || known.isHere) return
+    // Beside a DEALLOCATE, empty statements stand in for those that are not here.
+    const executes = reach?.deallocates === undefined ? (reach ?? known?.reach)?.executes : undefined
+    if (executes === undefined) return type === PARSE ? undefined : this.#parseHere(name)
+    return this.#parseAllHere(type === PARSE ? executes : [...executes, name])
+  }
+
+  async #parseAllHere(names: readonly (string | undefined)[]): Promise<void> {
+    for (const name of names) await this.#parseHere(name)
+  }
+
+  #parseHere(name: string | undefined): MaybePromise<void> {
+    const known = this.get(name)
+    if (known === undefined || known.isHere) return
     const arrived = (): void => {
       known.isHere = true
     }
@@ -193,6 +205,14 @@ export class RelayedStatements {
     if (this.#toClose.size > 0) for (const closed of [...this.#toClose]) this.#closeThere(closed)
   }
 
+  /** SQL's EXECUTE also finds the statements that a driver has prepared. */
+  sendExecuted(names: readonly string[], isBeforeQuery: boolean): void {
+    for (const name of names) {
+      const known = this.get(name)
+      if (known?.isThere === false) this.#parseThere(name, known, false, isBeforeQuery)
+    }
+  }
+
   beforeSending(type: number, name: string | undefined, reach: Reach | undefined): void {
     const known = this.get(name)
     if (type === CLOSE) {
@@ -252,7 +272,7 @@ export class RelayedStatements {
   }
 
   /** `isForClient`: its own Parse follows, and is to be refused if the name is taken. */
-  #parseThere(name: string, prepared: Prepared, isForClient: boolean): void {
+  #parseThere(name: string, prepared: Prepared, isForClient: boolean, isBeforeQuery = false): void {
     const replaces = isForClient ? prepared.replaces : undefined
     if (replaces !== undefined) this.#closeHere(name, replaces)
     if (replaces?.isThere === false) {
@@ -273,7 +293,10 @@ export class RelayedStatements {
       prepared.isThere = false
       if (isForClient && this.#prepared.get(name) === prepared) this.takeBack(name, replaces)
     }
-    this.#there.doubts.add({ batch: this.#there.batch(), isForClient, undo, learn }, name !== '' || !isForClient)
+    this.#there.doubts.add(
+      { batch: this.#there.batch(), isForClient, isBeforeQuery, undo, learn },
+      name !== '' || !isForClient,
+    )
   }
 
   /** Of a Parse that has had no effect. */

@@ -146,7 +146,12 @@ export class Passage {
   /** A block that could not move has left it. A statement must not run here once the session's role or settings may be others there. */
   #keepsHere({ cursor, prepared }: Reach, isForGood: boolean): boolean {
     if (cursor !== undefined) return this.#host.portals.has(cursor)
-    return prepared !== undefined && !isForGood && this.#host.prepared.get(prepared)?.fromSql === true
+    return prepared !== undefined && !isForGood && this.hasPrepared(prepared)
+  }
+
+  /** The session here has a statement of this name from PREPARE. */
+  hasPrepared(name: string): boolean {
+    return this.#host.prepared.get(name)?.fromSql === true
   }
 
   /** The session here has a statement of this name from a Parse message. */

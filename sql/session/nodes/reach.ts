@@ -2,7 +2,7 @@
  * How far a statement reaches, told before it is bound: by its text, the functions that it calls and the views that it reads. Names
  * count in whatever schema they stand, since a needless way to the primary costs only time.
  */
-import type { FuncCall, Node } from '@pgsql/types'
+import type { ExecuteStmt, FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
 
@@ -23,6 +23,8 @@ export interface Reach {
   readonly takesSnapshot: boolean
   /** It may do what no rollback takes back, such as COMMIT or FETCH. */
   readonly runsOnce?: boolean
+  /** The prepared statements that it names in an EXECUTE. */
+  readonly executes?: readonly string[] | undefined
   /** Prepared statements that are gone afterwards. */
   readonly deallocates?: 'all' | readonly string[] | undefined
   /** Cursors that are gone afterwards, or whose names are those of new ones. */
@@ -94,6 +96,7 @@ class Found {
   leavesState = false
   sets = false
   isOwn = false
+  executes: string[] | undefined
 }
 
 /** A statement that begins otherwise than with these four words, or what would make one of those last. */
@@ -127,6 +130,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     isQuery,
     takesSnapshot: nodes.some((node) => DEPENDS.has(Object.keys(node)[0]!)),
     runsOnce: !nodes.every((node) => reads(node) || REPEATABLE.has(Object.keys(node)[0]!)),
+    executes: found.executes,
     deallocates: endedBy(nodes, statementOf),
     closes: endedBy(nodes, cursorOf),
     ...named,
@@ -192,6 +196,7 @@ function search(value: unknown, catalog: Catalog | undefined, found: Found): voi
   for (const [key, inner] of Object.entries(value)) {
     if (WRITES.has(key) || (key === 'lockingClause' && (inner as unknown[]).length > 0)) found.isForPrimary = true
     if (key === 'relpersistence' && inner === 't') found.leavesState = true
+    if (key === 'ExecuteStmt') (found.executes ??= []).push((inner as ExecuteStmt).name!)
     if (key === 'relname') read(String(inner), catalog, found)
     if (key === 'FuncCall' || key === 'funccall') called(inner as FuncCall, catalog, found)
     if (key === 'fields') selected((inner as Node[]).slice(1), catalog, found)
@@ -373,7 +378,7 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   if ('NotifyStmt' in node || ('LockStmt' in node && node.LockStmt.mode !== ACCESS_SHARE)) found.movesBlock = true
   if ('VacuumStmt' in node || allowsWrites(node)) found.isForPrimary = found.movesBlock = true
   if ('DoStmt' in node && holdsShared((node.DoStmt.args ?? []).map(textOf), catalog)) found.movesBlock = true
-  search(body, catalog, found)
+  search('ExecuteStmt' in node ? node : body, catalog, found)
   if ('TransactionStmt' in node) {
     const { kind, options = [] } = node.TransactionStmt
     const isReadOnly = options.some(
