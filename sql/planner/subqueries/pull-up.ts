@@ -71,6 +71,17 @@ export function isSimple(level: Level, query: Query): boolean {
   )
 }
 
+const RANDOM = 1598
+
+/** `WHERE random() < 0.1` chooses among the subquery's own rows. In a join it would choose among the pairs. */
+function drawsSample(query: Query): boolean {
+  const conditions = [...conjuncts(query.where), ...query.from.flatMap(conditionsIn)]
+  return (
+    conditions.some((e) => some(e, (node) => node.kind === 'call' && node.function === RANDOM)) &&
+    !readsOutside(query, -1)
+  )
+}
+
 /** The parts of a query in which vars of its own relations stand, rewritten. */
 export function rewriteQuery(query: Query, f: (relation: number, column: number) => Expression | undefined): Query {
   const { relations, ctes, ...rest } = query
@@ -125,6 +136,7 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
     whole ??= wholeRowsUsed(query)
     if (whole.has(at) || (nullable.has(at) && relation.lateral)) continue
     const inner = pullUpSubqueries(level, own, locks)
+    if (seen.length > 1 && !locks && drawsSample(inner)) continue
     if (!inner.targets.every((target, i) => mayMove(level, target, () => usesOf(query, at, i + 1)))) continue
     const plain = ({ expression }: Target): boolean => expression.kind === 'var' && expression.level === 0
     const mayBePadded = (target: Target, i: number): boolean =>
@@ -587,7 +599,8 @@ function toJoin(
   const plain: Query = exists
     ? forExists(level, inner)
     : { ...inner, orderBy: [], distinct: inner.distinct.kind === 'all' ? { kind: 'none' } : inner.distinct }
-  const isPlain = isSimple(level, { ...plain, targets: plain.targets.filter((target) => !target.junk) })
+  const isPlain =
+    isSimple(level, { ...plain, targets: plain.targets.filter((target) => !target.junk) }) && !drawsSample(plain)
   if (!isPlain && !givesKeys(level, query, e)) return undefined
   // Keys are looked up only where they are columns.
   const computes = plain.targets.some(({ junk, expression }) => !junk && withoutTextLabel(expression).kind !== 'var')

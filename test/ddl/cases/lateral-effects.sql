@@ -75,3 +75,6 @@ SELECT count(*) FROM u, purge(u.id) WHERE EXISTS (SELECT FROM keep WHERE id < 0)
 DELETE FROM purged;
 SELECT count(*) FROM u, purge_one(u.id), keep k WHERE k.id = u.id + 98;
 DELETE FROM purged;
+CREATE TABLE items AS SELECT 1 + i % 100 AS owner FROM generate_series(1, 1000) i;
+SELECT DISTINCT count(*) FROM items WHERE owner IN (SELECT id FROM u WHERE random() < 0.5) GROUP BY owner;
+SELECT DISTINCT count(*) FROM (SELECT * FROM u WHERE random() < 0.5) s JOIN items ON owner = id GROUP BY owner;
