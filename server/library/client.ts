@@ -6,7 +6,7 @@ import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
 import { LocalConnection, TRANSACTION } from './local-connection.ts'
-import { forgetTypes, withVectors } from './parameters.ts'
+import { withVectors } from './parameters.ts'
 import type { Place } from './place.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 import { parsersFor } from './values.ts'
@@ -77,28 +77,16 @@ export class Client extends pg.Client implements Target {
     return this.#local.isIdle && !this.isInTransaction ? this.#local.session?.holds?.() : undefined
   }
 
-  /** A statement that has failed may be out of date: it is prepared anew. */
-  async forget(name: string): Promise<void> {
-    forgetTypes(this)
-    const { parsedStatements } = this.connection as unknown as Pick<LocalConnection, 'parsedStatements'>
-    if (parsedStatements[name] === undefined) return
-    delete parsedStatements[name]
-    // Unlike DEALLOCATE, it is no error where the statement is gone already.
-    this.connection.close({ type: 'S', name }, false)
-    this.connection.flush()
-    await this.query('')
-  }
-
-  run(name: string, text: string, values: Values): Promise<Outcome> {
+  run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     const local = this.#local
-    const mayBeSeveral = name === '' && values.length === 0
+    const mayBeSeveral = !isSingle && values.length === 0
     if (mayBeSeveral || this.#last !== undefined || local?.isIdle !== true || !this.readyForQuery)
-      return this.#queued(name, text, values)
-    return local.call(new DirectCall(this, local, name, text, values))
+      return this.#queued(text, values, isSingle)
+    return local.call(new DirectCall(this, local, text, values))
   }
 
-  async #queued(name: string, text: string, values: Values): Promise<Outcome> {
-    const send = (): Promise<Outcome> => this.#send(name, text, values)
+  async #queued(text: string, values: Values, isSingle: boolean): Promise<Outcome> {
+    const send = (): Promise<Outcome> => this.#send(text, values, isSingle)
     const outcome = this.#last?.then(send, send) ?? send()
     this.#last = outcome
     try {
@@ -108,9 +96,10 @@ export class Client extends pg.Client implements Target {
     }
   }
 
-  async #send(name: string, text: string, values: Values): Promise<Outcome> {
+  async #send(text: string, values: Values, isSingle: boolean): Promise<Outcome> {
     const given = values.length === 0 ? [] : await withVectors(this, text, values)
-    const result: pg.QueryResult | pg.QueryResult[] = await this.query({ name, text, values: given })
+    const query = { text, values: given, ...(isSingle && { queryMode: 'extended' }) }
+    const result: pg.QueryResult | pg.QueryResult[] = await this.query(query)
     // Several statements in one text have as many results.
     return Array.isArray(result) ? result.at(-1)! : result
   }

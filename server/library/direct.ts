@@ -9,20 +9,19 @@ import { type Notice, sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
 import type { Row as Stored } from '../../sql/types/value.ts'
 import { after, type LocalConnection } from './local-connection.ts'
-import { forType, type Numbers, type Taken } from './parameters.ts'
+import { forType, isFloats, isNumbers, type List, type Taken } from './parameters.ts'
 import type { Outcome, Row, Values } from './runner.ts'
 
 type Parser = (text: string) => unknown
 
 const { prepareValue } = utilities
 const ALL_TEXT: readonly Format[] = []
-const isList = (value: Taken): value is Numbers => value instanceof Float32Array || Array.isArray(value)
+const isList = (value: Taken): value is List => isFloats(value) || Array.isArray(value)
 
 export class DirectCall implements Sink, Outcome {
   readonly rows: Row[] = []
   readonly #client: pg.ClientBase
   readonly #connection: LocalConnection
-  readonly #name: string
   readonly #text: string
   readonly #values: readonly Taken[]
   #session!: Session
@@ -30,11 +29,9 @@ export class DirectCall implements Sink, Outcome {
   #parsers: readonly Parser[] = []
   #tag = ''
 
-  /** `name`: empty for a statement that is not kept. */
-  constructor(client: pg.ClientBase, connection: LocalConnection, name: string, text: string, values: Values) {
+  constructor(client: pg.ClientBase, connection: LocalConnection, text: string, values: Values) {
     this.#client = client
     this.#connection = connection
-    this.#name = name
     this.#text = text
     this.#values = values as readonly Taken[]
   }
@@ -45,17 +42,12 @@ export class DirectCall implements Sink, Outcome {
 
   run(session: Session): MaybePromise<void> {
     this.#session = session
-    const { parsedStatements } = this.#connection
-    if (parsedStatements[this.#name] !== undefined) return this.#runParsed()
-    return after(session.parse(this.#name, this.#text, []), () => {
-      if (this.#name !== '') parsedStatements[this.#name] = this.#text
-      return this.#runParsed()
-    })
+    return after(session.parse('', this.#text, []), () => this.#runParsed())
   }
 
   #runParsed(): MaybePromise<void> {
     if (!this.#values.some(isList)) return this.#runWith([])
-    return after(this.#session.describeStatement(this.#name), ({ parameters }) => this.#runWith(parameters))
+    return after(this.#session.describeStatement(''), ({ parameters }) => this.#runWith(parameters))
   }
 
   #runWith(types: readonly number[]): MaybePromise<void> {
@@ -67,7 +59,7 @@ export class DirectCall implements Sink, Outcome {
       bytes.push(typeof value === 'string' ? Buffer.from(value) : value)
     }
     const session = this.#session
-    return after(session.bind('', this.#name, formats, bytes, ALL_TEXT), () => session.execute('', 0, this))
+    return after(session.bind('', '', formats, bytes, ALL_TEXT), () => session.execute('', 0, this))
   }
 
   fields(fields: readonly Field[]): void {
@@ -110,8 +102,9 @@ export class DirectCall implements Sink, Outcome {
 }
 
 /** A vector goes in binary: printing its numbers takes as long as the search. One that does not fit goes as text, for the error. */
-function written(numbers: Numbers, type: number | undefined): Buffer | string | null {
-  if (type !== OID.vector || numbers.length >= 2 ** 15) return prepareValue(forType(numbers, type))
+function written(numbers: List, type: number | undefined): Buffer | string | null {
+  if (type !== OID.vector || !isNumbers(numbers) || numbers.length >= 2 ** 15)
+    return prepareValue(forType(numbers, type))
   const bytes = Buffer.allocUnsafe(4 + 4 * numbers.length)
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
   view.setInt32(0, numbers.length << 16)

@@ -1,6 +1,6 @@
 /**
  * Lists of numbers among a statement's values: `{1,2}` for an array, `[1,2]` for a vector. Only the statement knows, so it is
- * asked, once for each text.
+ * asked each time: its tables may have been altered since the last.
  */
 import type pg from 'pg'
 import utilities from 'pg/lib/utils.js'
@@ -9,49 +9,50 @@ import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
 
 type Queryable = Pick<pg.ClientBase, 'query'>
-export type Numbers = readonly number[] | Float32Array
-/** A list of numbers waits until its parameter's type is known. */
-export type Taken = Buffer | string | null | Numbers
+type Floats = Float32Array | Float64Array
+type Numbers = readonly number[] | Floats
+/** It may be meant as a vector, or as an array of vectors. */
+export type List = Numbers | readonly (Numbers | null | undefined)[]
+/** A list waits until its parameter's type is known. */
+export type Taken = Buffer | string | null | List
 
 const DENSE: readonly number[] = [vectorType.oid, halfvecType.oid]
-const KEPT_MAX = 1000
-const known = new WeakMap<Queryable, Map<string, readonly number[]>>()
+const DENSE_ARRAYS: readonly number[] = [OID.vectorArray, OID.halfvecArray]
+const FLOAT_ARRAYS: readonly number[] = [OID.float4Array, OID.float8Array]
 
-const isNumbers = (value: unknown): value is Numbers =>
-  value instanceof Float32Array ||
-  (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
+export const isFloats = (value: unknown): value is Floats =>
+  value instanceof Float32Array || value instanceof Float64Array
+export const isNumbers = (value: unknown): value is Numbers =>
+  isFloats(value) || (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
+const isList = (value: unknown): value is List =>
+  isNumbers(value) ||
+  (Array.isArray(value) &&
+    value.every((each) => each === null || each === undefined || isNumbers(each)) &&
+    value.some(isNumbers))
 
 /** Copies, since the program may change its values before the statement runs. */
 export function take(value: unknown): Taken {
-  if (isNumbers(value)) return value.slice()
+  if (isList(value)) return isNumbers(value) ? value.slice() : value.map((each) => each?.slice())
   const prepared = utilities.prepareValue(value)
   return Buffer.isBuffer(prepared) ? Buffer.from(prepared) : prepared
 }
 
 /** The values as node-postgres takes them. */
 export async function withVectors(on: Queryable, text: string, values: readonly unknown[]): Promise<unknown[]> {
-  if (!values.some(isNumbers)) return [...values]
-  const types = await typesOf(on, text)
-  return values.map((value, i) => (isNumbers(value) ? forType(value, types[i]) : value))
+  if (!values.some(isList)) return [...values]
+  const types = await Question.ask(on, text)
+  return values.map((value, i) => (isList(value) ? forType(value, types[i]) : value))
 }
 
-export function forType(numbers: Numbers, type = 0): unknown {
-  if (DENSE.includes(type)) return `[${numbers.join(',')}]`
-  // node-postgres sends a typed array's bytes.
-  return type === OID.bytea ? numbers : Array.from(numbers)
+/** Of a typed array that is left as it is, node-postgres sends the bytes. */
+export function forType(list: List, type = 0): unknown {
+  if (!isNumbers(list)) return DENSE_ARRAYS.includes(type) ? list.map((each) => each && vectorText(each)) : list
+  if (DENSE.includes(type)) return vectorText(list)
+  const isBytes = list instanceof Float64Array ? !FLOAT_ARRAYS.includes(type) : type === OID.bytea
+  return isBytes ? list : Array.from(list)
 }
 
-export const forgetTypes = (on: Queryable): void => void known.delete(on)
-
-async function typesOf(on: Queryable, text: string): Promise<readonly number[]> {
-  let types = known.get(on)
-  if (types === undefined || types.size >= KEPT_MAX) known.set(on, (types = new Map()))
-  const found = types.get(text)
-  if (found !== undefined) return found
-  const asked = await Question.ask(on, text)
-  types.set(text, asked)
-  return asked
-}
+const vectorText = (numbers: Numbers): string => `[${numbers.join(',')}]`
 
 interface Wire {
   readonly parsedStatements: Record<string, string>

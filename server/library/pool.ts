@@ -65,14 +65,14 @@ export class Pool extends pg.Pool implements Target {
     })
   }
 
-  async run(name: string, text: string, values: Values): Promise<Outcome> {
+  async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     if (this.#loss === TRANSACTION && ROLLBACK.test(text)) this.#loss = undefined
     let client = this.#atHand
     if (client === undefined || client.hasEnded || this.#loss !== undefined) client = await this.connect()
     else this.#atHand = undefined
     const had = client.isInTransaction ? TRANSACTION : (client.hasHeld ??= client.holds)
     try {
-      const outcome = await client.run(name, text, values)
+      const outcome = await client.run(text, values, isSingle)
       this.#warnIfOpen(client)
       if (this.#inVain !== undefined) this.#cameBack(client)
       const goesOn = this.#pause === undefined || client.isInTransaction
@@ -82,13 +82,13 @@ export class Pool extends pg.Pool implements Target {
     } catch (error) {
       // It may be left in a failed transaction, or with a lock that the rest of the text would have given back.
       if (had === undefined) client.release(true)
-      else await this.#recover(client, had, name)
+      else await this.#recover(client, had)
       throw error
     }
   }
 
   /** After a failed statement, in a session that `had` something of earlier calls. */
-  async #recover(client: Client, had: string, name: string): Promise<void> {
+  async #recover(client: Client, had: string): Promise<void> {
     try {
       // An error comes before the word of where the transaction stands.
       await client.query('')
@@ -96,7 +96,6 @@ export class Pool extends pg.Pool implements Target {
         if (had === TRANSACTION) this.#loss ??= had
         await client.query('ROLLBACK')
       }
-      await client.forget(name)
       client.release(client.holds === undefined)
     } catch {
       this.#loss ??= client.loss

@@ -25,11 +25,11 @@ export class Scope implements Target {
     this.#around = around
   }
 
-  async run(name: string, text: string, values: Values): Promise<Outcome> {
+  async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     const scope = this.#ofCaller()
     while (scope.#inner !== undefined) await scope.#inner
     if (scope.#isRolledBack) throw ended()
-    return (scope.#state === 'open' ? this.#session : scope.#around).run(name, text, values)
+    return (scope.#state === 'open' ? this.#session : scope.#around).run(text, values, isSingle)
   }
 
   async savepoint<T>(work: (scope: Scope) => Promise<T>): Promise<T> {
@@ -43,7 +43,7 @@ export class Scope implements Target {
     const name = `savepoint_${around.#depth}`
     savepoints++
     try {
-      await this.#session.run('', `SAVEPOINT ${name}`, [])
+      await this.#session.run(`SAVEPOINT ${name}`, [])
       const scope = new Scope(this.#session, around)
       try {
         const result = await calling.run(scope, work, scope)
@@ -65,7 +65,7 @@ export class Scope implements Target {
     if (this.#isRolledBack) throw ended()
     // Until it is known to be kept, late statements have nowhere to go.
     this.#state = 'rolled back'
-    const outcome = await this.#session.run('', statement, [])
+    const outcome = await this.#session.run(statement, [])
     if (outcome.command !== 'ROLLBACK') this.#state = 'committed'
     return outcome
   }
@@ -73,7 +73,7 @@ export class Scope implements Target {
   async rollBack(statement: string): Promise<void> {
     this.#state = 'rolled back'
     // Otherwise it went with the enclosing scope, and the session may be somebody else's by now.
-    if (!(this.#around instanceof Scope && this.#around.#isRolledBack)) await this.#session.run('', statement, [])
+    if (!(this.#around instanceof Scope && this.#around.#isRolledBack)) await this.#session.run(statement, [])
   }
 
   get #depth(): number {

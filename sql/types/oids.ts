@@ -62,8 +62,12 @@ const oids = {
   boolArray: 1000,
   int4Array: 1007,
   textArray: 1009,
+  float4Array: 1021,
+  float8Array: 1022,
   vector: 16001,
+  vectorArray: 16002,
   halfvec: 16005,
+  halfvecArray: 16006,
   sparsevec: 16007,
 } as const // prettier-ignore
 

@@ -632,13 +632,6 @@ test.each(['host', 'guest'])('a failed statement takes nothing along unnoticed: 
     await end()
     expect(await db.query('TABLE t')).toEqual([])
   }
-
-  // What the session knows of a statement that is out of date does not stay with it.
-  const insert = db.prepare('INSERT INTO t VALUES ($1) RETURNING *')
-  await insert.query([[1]])
-  await db.execute('DROP TABLE t; CREATE TABLE t (v vector(1))')
-  await Promise.allSettled([insert.query([[2]])])
-  expect(await insert.query([[3]])).toEqual([{ v: [3] }])
 })
 
 test('values are taken at the call, however long the statement waits', async () => {
