@@ -59,7 +59,9 @@ export const withoutMarkedStrings = (schema: object): object =>
     part?.type === 'string' ? { ...part, not: { type: 'string', pattern: `^${MARK}` } } : part,
   )
 
-export const printJson = (value: unknown): string => JSON.stringify(value).replace(MARKED, '$1')
+/** JSON.parse keeps the sign of a zero, but JSON.stringify drops it. */
+const withSignedZero = (_key: string, value: unknown): unknown => (Object.is(value, -0) ? `${MARK}-0` : value)
+export const printJson = (value: unknown): string => JSON.stringify(value, withSignedZero).replace(MARKED, '$1')
 
 /**
  * An array is what its parameter's type wants: JSON, a vector, an array of SQL. A string for a json parameter is JSON's text, as

@@ -345,3 +345,10 @@ test.skipIf(!existsSync('/usr/bin/curl'))('a stream without chunks does not end 
   ])
   expect(code).toBe(56)
 })
+
+test('a negative zero keeps its sign', async () => {
+  const body = '{"sql": "select $1::float8::text as a, $2::real[]::text as b, $3::int as c", "params": [-0, [-0], -0]}'
+  expect((await http(server, 'POST /v1/query', body, JSON_BODY)).json).toMatchObject({
+    rows: [{ a: '-0', b: '{-0}', c: 0 }],
+  })
+})
