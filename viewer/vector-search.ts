@@ -34,10 +34,16 @@ export function searchOf(
   if (found.length > 1) throw new TypeError(`column is one of ${found.map(([each]) => each).join(', ')}`)
   const [chosen, type] = found[0]!
   const distance = `${name(chosen)} ${operator} $${values.length + 1}::${type}`
-  const vector = `[${Array.from(queryVector).join(',')}]`
+  const numbers = Array.from(queryVector)
+  const vector = type === 'sparsevec' ? sparseText(numbers) : `[${numbers.join(',')}]`
   const filter = where === undefined ? '' : `where (${numbered(where, true)})`
   return {
     text: `select *, ${distance} as distance from ${table} ${filter} order by ${distance} limit ${limit}`,
     values: [...values, vector],
   }
+}
+
+function sparseText(numbers: readonly number[]): string {
+  const entries = numbers.flatMap((number, i) => (number === 0 ? [] : `${i + 1}:${number}`))
+  return `{${entries.join(',')}}/${numbers.length}`
 }
