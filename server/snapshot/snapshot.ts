@@ -19,11 +19,12 @@ import { Config } from '../library/config.ts'
 import { Database } from '../library/database.ts'
 import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../maintenance-database.ts'
 import { type Progress, QUIET } from '../transfer/progress.ts'
+import { tablesCalled } from '../transfer/table-names.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
 
 export interface SnapshotChoice {
   readonly database: string
-  /** As `name`, `schema.name`, with * for any letters; none: all. */
+  /** As `name`, `schema.name`, with * for any letters outside double quotes; none: all. */
   readonly tables: readonly string[]
 }
 
@@ -170,12 +171,12 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   if (patterns.length === 0) return all.length
   // They belong to no table: as pg_dump --table, which leaves them out.
   await dropLargeObjects(database)
-  const wanted = patterns.map((pattern) => ({ pattern, matches: matcher(pattern) }))
-  for (const { pattern, matches } of wanted) if (!all.some(matches)) throw new Error(`no table is called ${pattern}`)
-  const kept = await keepFamilies(
-    database,
-    all.filter((table) => wanted.some(({ matches }) => matches(table))),
-  )
+  const wanted = patterns.flatMap((pattern) => {
+    const found = tablesCalled(all, pattern, matches)
+    if (found.length === 0) throw new Error(`no table is called ${pattern}`)
+    return found
+  })
+  const kept = await keepFamilies(database, wanted)
   const columns = await columnsOf(database, kept)
   const ofExtensions = await database.query<{ text: string }>(
     `select format('alter extension %I drop %s %s', extname,
@@ -230,10 +231,8 @@ async function keepFamilies(database: Database, chosen: readonly Table[]): Promi
   return kept
 }
 
-function matcher(pattern: string): (table: { readonly schema: string; readonly name: string }) => boolean {
-  const expression = new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's')
-  return ({ schema, name }) => expression.test(name) || expression.test(`${schema}.${name}`)
-}
+const matches = (pattern: string, name: string): boolean =>
+  new RegExp(`^${pattern.split('*').map(escaped).join('.*')}$`, 's').test(name)
 const escaped = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&')
 
 const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)

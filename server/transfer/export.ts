@@ -25,6 +25,7 @@ import {
   tablesOf,
   unreadSequencesOf,
 } from './schema.ts'
+import { tablesCalled } from './table-names.ts'
 
 export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
@@ -119,7 +120,7 @@ export async function exportTables(
 }
 
 function named(tables: readonly Found[], name: string): Found {
-  const found = tables.filter((table) => name === table.name || name === `${table.schema}.${table.name}`)
+  const found = tablesCalled(tables, name)
   const one = found.find((table) => table.schema === 'public') ?? found[0]
   if (one === undefined) throw new ConfigError(`there is no table ${name}`)
   return one

@@ -18,6 +18,7 @@ import { counting, type Progress } from './progress.ts'
 import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
 import { withoutKnownSupports } from './supports.ts'
+import { tablesCalled } from './table-names.ts'
 
 export interface ImportOptions {
   readonly from: string
@@ -137,12 +138,10 @@ async function ofFolder(folder: string): Promise<Source> {
   return { schema, files }
 }
 
-const isCalled = ({ schema, name }: Table, said: string): boolean => said === name || said === `${schema}.${name}`
-
 function chosenOf(source: Source, { from, table: said, append }: ImportOptions): Source {
   if (said === undefined) return source
   const { schema, files } = source
-  const found = schema.tables.filter((table) => isCalled(table, said))
+  const found = tablesCalled(schema.tables, said)
   const one = found.find((table) => table.schema === 'public') ?? found[0]
   if (one === undefined) throw new ConfigError(`${from} has no table ${said}`)
   const file = files[schema.tables.indexOf(one)]!
@@ -153,7 +152,7 @@ function chosenOf(source: Source, { from, table: said, append }: ImportOptions):
 
 /** The statements of an export name its table: only the rows can go elsewhere. */
 function redirected(schema: Schema, { from, table: said, append }: ImportOptions): Schema {
-  if (said === undefined || (append !== true && schema.tables.every((table) => isCalled(table, said)))) return schema
+  if (said === undefined || (append !== true && tablesCalled(schema.tables, said).length > 0)) return schema
   if (append !== true)
     throw new ConfigError(
       `${from} makes the table ${schema.tables[0]!.name}: to have its rows in ${said}, make that first and say --append`,

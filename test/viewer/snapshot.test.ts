@@ -201,3 +201,17 @@ test('a partition is chosen alone though foreign keys refer to its rows', async 
   const written = await writeSnapshot(data, join(folder, 'snapshot'), { database: 'alopex', tables: ['chosen'] })
   expect(written).toMatchObject({ tables: 1 })
 }, 60_000)
+
+test('tables may be named in double quotes, where a star is a star', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const data = join(folder, 'data')
+  const db = await Database.open(data)
+  await db.execute(`create schema "My S"; create table "My S"."a.""b" (); create table "My S".c1 ();
+    create table "d*" (); create table d1 (); create table c2 ()`)
+  await db.close()
+  const tables = ['"My S"."a.""b"', '"My S".c*', '"d*"']
+  expect(await writeSnapshot(data, join(folder, 'snapshot'), { database: 'alopex', tables })).toMatchObject({
+    tables: 3,
+  })
+}, 60_000)

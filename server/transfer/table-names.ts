@@ -1,0 +1,22 @@
+/** How a user names tables on a command line: `name` or `schema.name`, as they are or in SQL's double quotes. */
+interface Named {
+  readonly schema: string
+  readonly name: string
+}
+
+const PART = '"(?:[^"]|"")+"|[^".]+'
+const PARTS = new RegExp(String.raw`^(?:(${PART})\.)?(${PART})$`)
+
+/** `matches` compares what is not in quotes. A name that has quotes of its own comes first. */
+export function tablesCalled<T extends Named>(
+  tables: readonly T[],
+  said: string,
+  matches = (bare: string, name: string): boolean => bare === name,
+): readonly T[] {
+  const found = tables.filter(({ schema, name }) => matches(said, name) || matches(said, `${schema}.${name}`))
+  const [, schema, name] = PARTS.exec(said) ?? []
+  if (found.length > 0 || name === undefined) return found
+  const fits = (part: string, own: string): boolean =>
+    part.startsWith('"') ? part.slice(1, -1).replaceAll('""', '"') === own : matches(part, own)
+  return tables.filter((table) => fits(name, table.name) && (schema === undefined || fits(schema, table.schema)))
+}
