@@ -38,10 +38,11 @@ export function addTransfer(
   const load = async () => {
     const place = await import('../../server/transfer/place.ts')
     const { exportTables } = await import('../../server/transfer/export.ts')
+    const { untilHeld } = await import('../../server/transfer/hold-tables.ts')
     const { importTables } = await import('../../server/transfer/import.ts')
     const { progressOn } = await import('../../server/transfer/progress.ts')
     const { leftByExport } = await import('../migrate/left-behind.ts')
-    return { ...place, exportTables, importTables, leftByExport, progress: progressOn(process.stderr) }
+    return { ...place, untilHeld, exportTables, importTables, leftByExport, progress: progressOn(process.stderr) }
   }
   const whereOf = (folder: string | undefined, server: Server) => {
     const database = server.dbname ?? process.env.PGDATABASE ?? DATABASE
@@ -55,11 +56,11 @@ export function addTransfer(
     .option('--table <name...>', 'these alone')
     .addOption(new Option('--format <format>', 'whatever the name ends in').choices(['parquet', 'csv', 'jsonl']))
     .action(async ({ from, to, format, table, ...server }: Exporting) => {
-      const { exportTables, leftByExport, progress, requireStore, withClient } = await load()
+      const { exportTables, leftByExport, progress, requireStore, untilHeld, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
       const { tables, rows, left, unreadSequences } = await withClient(whereOf(from, server), async (client) => ({
-        ...(await exportTables(client, options, progress)),
+        ...(await untilHeld(client, () => exportTables(client, options, progress))),
         left: table === undefined ? await leftByExport(client) : [],
       }))
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)

@@ -2,7 +2,7 @@
  * TRUNCATE, and an ALTER TABLE that rewrites, do not heed snapshots: an older one finds the table empty. So a copy locks all its tables
  * before it reads the first, and makes sure that they are still stored where they were at its snapshot.
  */
-import type pg from 'pg'
+import pg from 'pg'
 import { ConfigError } from '../config/config.ts'
 import { nameOf, ownRows } from './formats.ts'
 import type { Found } from './schema.ts'
@@ -23,6 +23,27 @@ interface Present {
   readonly file: number | null
 }
 
+const ATTEMPTS_MAX = 10
+/** The table or its schema is gone. */
+const GONE: readonly (string | undefined)[] = ['42P01', '3F000']
+
+class TooLateError extends ConfigError {}
+
+/**
+ * Takes a new snapshot whenever `copy` comes too late for a table. Just leaving out a dropped table would lose the rows that were
+ * moved from it into another. `copy` is all that the open transaction does.
+ */
+export async function untilHeld<T>(client: pg.ClientBase, copy: () => Promise<T>): Promise<T> {
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return await copy()
+    } catch (error) {
+      if (!(error instanceof TooLateError) || attempt === ATTEMPTS_MAX) throw error
+      await client.query('ROLLBACK AND CHAIN')
+    }
+  }
+}
+
 /** Has to be the query that takes the snapshot: Alopex's catalogs show the present. */
 export async function readStorage(client: pg.ClientBase): Promise<Storage> {
   const text = "SELECT oid, relfilenode FROM pg_class WHERE relkind = 'r'"
@@ -31,10 +52,15 @@ export async function readStorage(client: pg.ClientBase): Promise<Storage> {
 
 /** Until the transaction ends. Throws where it is too late for one of them. */
 export async function holdTables(client: pg.ClientBase, tables: readonly Found[], storage: Storage): Promise<void> {
-  // LOCK would not be content with rights on columns.
-  await client.query(tables.map((table) => `SELECT FROM ${ownRows(table)} LIMIT 0`).join(';'))
+  try {
+    // LOCK would not be content with rights on columns.
+    await client.query(tables.map((table) => `SELECT FROM ${ownRows(table)} LIMIT 0`).join(';'))
+  } catch (error) {
+    if (!(error instanceof pg.DatabaseError && GONE.includes(error.code))) throw error
+    throw new TooLateError(`${error.message} any more: the copy has to begin again`)
+  }
   const { rows } = await client.query<Present>(PRESENT, [tables.map(nameOf), tables.map(({ oid }) => oid)])
   const lost = rows.find(({ isSame, oid, file }) => !isSame || file !== storage.get(oid))
   if (lost !== undefined)
-    throw new ConfigError(`${lost.name} was emptied, rewritten or replaced just now: the copy has to begin again`)
+    throw new TooLateError(`${lost.name} was emptied, rewritten or replaced just now: the copy has to begin again`)
 }

@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { exportTables } from '../../server/transfer/export.ts'
+import { untilHeld } from '../../server/transfer/hold-tables.ts'
 import { QUIET } from '../../server/transfer/progress.ts'
 import { LIMIT_MS, until } from '../support/cluster.ts'
 
@@ -46,4 +47,17 @@ test.each([
   await until(async () => (await db.query('SELECT FROM pg_locks WHERE NOT granted')).length > 0)
   await writer.query('COMMIT')
   expect(await exported).toEqual(expect.stringContaining('was emptied, rewritten or replaced'))
+})
+
+test.each([
+  ['INSERT INTO part SELECT n, n FROM a; DROP TABLE a', { tables: 1, rows: 2 }],
+  ['ALTER TABLE a RENAME TO b', { tables: 2, rows: 2 }],
+  ['TRUNCATE a', { tables: 2, rows: 1 }],
+])('an export begins again after %s', { timeout: LIMIT_MS }, async (change, expected) => {
+  const { db, reader, writer, to } = await prepare()
+  await writer.query(`BEGIN; ${change}`)
+  const exported = untilHeld(reader, () => exportTables(reader, { to }, QUIET))
+  await until(async () => (await db.query('SELECT FROM pg_locks WHERE NOT granted')).length > 0)
+  await writer.query('COMMIT')
+  expect(await exported).toEqual(expected)
 })
