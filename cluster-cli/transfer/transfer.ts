@@ -59,12 +59,17 @@ export function addTransfer(
       const { exportTables, leftByExport, progress, requireStore, untilHeld, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
-      const { tables, rows, left, unreadSequences } = await withClient(whereOf(from, server), async (client) => ({
-        ...(await untilHeld(client, () => exportTables(client, options, progress))),
-        left: table === undefined ? await leftByExport(client) : [],
-      }))
+      const { tables, rows, left, unreadSequences, required } = await withClient(
+        whereOf(from, server),
+        async (client) => ({
+          ...(await untilHeld(client, () => exportTables(client, options, progress))),
+          left: table === undefined ? await leftByExport(client) : [],
+        }),
+      )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)
+      for (const name of required ?? [])
+        process.stderr.write(`not exported: ${name}, which has to be there before an import\n`)
       for (const name of unreadSequences ?? [])
         process.stderr.write(`not exported: the position of ${name}, which takes SELECT on it. It will begin anew\n`)
     })

@@ -15,6 +15,7 @@ import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
 import { holdTables, readStorage } from './hold-tables.ts'
 import { columnsChangedByJson } from './json-columns.ts'
+import { needsFinder, withNeeds } from './needs.ts'
 import type { Progress } from './progress.ts'
 import {
   type Found,
@@ -57,6 +58,8 @@ export interface Exported {
   readonly rows: number
   /** The role may not read their positions: after an import they begin anew. */
   readonly unreadSequences?: readonly string[]
+  /** What the named tables use, and an import has to find in its target. */
+  readonly required?: readonly string[]
 }
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
@@ -82,7 +85,11 @@ export async function exportTables(
   for (const table of chosen) tables.push(await examined(client, table, format === 'jsonl' && chosen.length > 1))
   const isWhole = options.tables === undefined
   const hasSchema = tables.length > 1 || format === 'parquet'
-  const unreadSequences = hasSchema ? await unreadSequencesOf(client, tables, isWhole) : []
+  const needsOf = await needsFinder(client)
+  const needs = hasSchema && !isWhole ? await needsOf(tables) : []
+  const required = needs.filter(({ before }) => before.length === 0).map(({ name }) => name)
+  const unreadSequences = hasSchema ? await unreadSequencesOf(client, [...tables, ...needs], isWhole) : []
+  const schemaOfAll = async () => withNeeds(await schemaOf(client, tables, isWhole), needs)
   const workplace = await mkdtemp(`${to}.partial-`)
   const partial = join(workplace, 'export')
   let rows = 0
@@ -97,8 +104,7 @@ export async function exportTables(
     return count
   }
   try {
-    if (tables.length === 1 && tables[0] !== undefined)
-      await write(tables[0], partial, await schemaOf(client, tables, isWhole))
+    if (tables.length === 1 && tables[0] !== undefined) await write(tables[0], partial, await schemaOfAll())
     else {
       await mkdir(partial)
       const names = fileNames(tables, FORMATS[format].extension)
@@ -106,8 +112,12 @@ export async function exportTables(
       const schemaOfOne = schemasApart(client, tables)
       const rowCounts: Record<string, number> = {}
       for (const [i, table] of tables.entries())
-        rowCounts[names[i]!] = await write(table, join(partial, names[i]!), await schemaOfOne(table))
-      const schema = { ...(await schemaOf(client, tables, isWhole)), files, rowCounts }
+        rowCounts[names[i]!] = await write(
+          table,
+          join(partial, names[i]!),
+          withNeeds(await schemaOfOne(table), await needsOf([table])),
+        )
+      const schema = { ...(await schemaOfAll()), files, rowCounts }
       await writeFile(join(partial, SCHEMA_FILE), `${JSON.stringify(schema, undefined, 2)}\n`)
     }
     await makeRoom(to)
@@ -116,7 +126,12 @@ export async function exportTables(
     await rm(workplace, { recursive: true, force: true })
   }
   progress.end()
-  return { tables: tables.length, rows, ...(unreadSequences.length > 0 && { unreadSequences }) }
+  return {
+    tables: tables.length,
+    rows,
+    ...(unreadSequences.length > 0 && { unreadSequences }),
+    ...(required.length > 0 && { required }),
+  }
 }
 
 function named(tables: readonly Found[], name: string): Found {

@@ -70,9 +70,9 @@ const KINDS: { readonly [K in Kind]?: (tree: Tree<K>, text: string) => boolean }
 }
 
 /** Throws where the file says more than an export does. */
-export async function requireExported(file: string, { before, after }: Schema): Promise<void> {
+export async function requireExported(file: string, schema: Schema): Promise<void> {
   await parserReady
-  for (const text of [...before, ...after]) {
+  for (const text of [schema, ...(schema.needs ?? [])].flatMap(({ before, after }) => [...before, ...after])) {
     const refusal = `${file} has a statement that no export writes: ${text.slice(0, 200)}`
     const isKnown = await isExported(text).catch((error: unknown) => {
       throw new ConfigError(`${refusal}\n  ${(error as Error).message}`)

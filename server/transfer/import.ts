@@ -14,6 +14,7 @@ import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, t
 import { requireExported } from './from-files.ts'
 import { rowsFromJson } from './json-columns.ts'
 import { describeJsonLines } from './json-lines.ts'
+import { withLackingNeeds } from './needs.ts'
 import { counting, type Progress } from './progress.ts'
 import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
@@ -51,7 +52,9 @@ export async function importTables(
   }
   if (options.append !== true) await requireExported(options.from, schema)
   const { counts, notes } =
-    options.append === true ? { counts: await loadAll(), notes: [] } : await restore(client, schema, loadAll, progress)
+    options.append === true
+      ? { counts: await loadAll(), notes: [] }
+      : await restore(client, await withLackingNeeds(client, schema), loadAll, progress)
   progress.end()
   const changed = files.flatMap((file, i) => {
     const written = schema.rowCounts?.[basename(file)] ?? counts[i]

@@ -28,6 +28,19 @@ export interface Schema {
   readonly after: readonly string[]
   /** Earlier releases wrote none. */
   readonly extensions?: readonly Extension[]
+  /** Of tables that go without the rest of their database (needs.ts). */
+  readonly needs?: readonly Need[]
+}
+/** Something that tables use but do not own. It has no statements where it cannot come along. */
+export interface Need {
+  /** Its kind and whole name: `function public.twice(integer)`. */
+  readonly name: string
+  readonly before: readonly string[]
+  readonly after: readonly string[]
+  /** A table uses it, and not just another need. */
+  readonly isDirect: boolean
+  /** The names of its own needs. */
+  readonly uses: readonly string[]
 }
 /** Its members are listed only for a whole database, by their names as SQL spells them. */
 export interface Extension {
@@ -82,8 +95,8 @@ const IS_HEIR = `($1::oid[] IS NULL AND ${IS_MADE_AS_HEIR})`
 const INHERITS = `(SELECT format(' INHERITS (%s)', string_agg(format('%I.%I', m.nspname, f.relname), ', ' ORDER BY inhseqno))
   FROM pg_inherits JOIN pg_class f ON f.oid = inhparent JOIN pg_namespace m ON m.oid = f.relnamespace WHERE inhrelid = c.oid)`
 
-/** Types of the columns that are asked for, and the element types of their arrays. */
-const TYPE_ASKED = `($1::oid[] IS NULL OR t.oid IN (
+/** Types that are asked for, those of the tables' columns, and the element types of their arrays. */
+const TYPE_ASKED = `($1::oid[] IS NULL OR t.oid = ANY ($1) OR t.oid IN (
   SELECT unnest(ARRAY[u.oid, u.typelem]) FROM pg_attribute JOIN pg_type u ON u.oid = atttypid WHERE attrelid = ANY ($1) AND NOT attisdropped))`
 const TYPE_NAME = `format('%I.%I', nspname, typname)`
 export const NOT_OF_EXTENSION = (catalog: string, oid: string): string =>
@@ -95,18 +108,15 @@ const FROM_TYPES = `FROM pg_type t JOIN pg_namespace n ON n.oid = typnamespace W
 /** Not those that an extension or a range type brings. */
 export const IS_USERS_ROUTINE = `NOT EXISTS (SELECT FROM pg_depend e WHERE e.classid = 'pg_proc'::regclass AND e.objid = p.oid AND e.deptype IN ('e', 'i'))`
 const FROM_ROUTINES = `FROM pg_proc p JOIN pg_namespace n ON n.oid = pronamespace
-  WHERE nspname ${OWN} AND $1::oid[] IS NULL AND prokind IN ('f', 'p') AND ${IS_USERS_ROUTINE}`
+  WHERE nspname ${OWN} AND ($1::oid[] IS NULL OR p.oid = ANY ($1)) AND prokind IN ('f', 'p') AND ${IS_USERS_ROUTINE}`
 
 const SEQUENCES = `pg_sequence JOIN pg_class s ON s.oid = seqrelid JOIN pg_namespace n ON n.oid = s.relnamespace
   LEFT JOIN pg_depend d ON d.classid = 'pg_class'::regclass AND d.objid = s.oid AND d.refclassid = 'pg_class'::regclass AND d.deptype IN ('a', 'i')
-  WHERE nspname ${OWN} AND s.relpersistence <> 't' AND ($1::oid[] IS NULL OR d.refobjid = ANY ($1))`
+  WHERE nspname ${OWN} AND s.relpersistence <> 't' AND ($1::oid[] IS NULL OR d.refobjid = ANY ($1) OR s.oid = ANY ($1))`
 
-/** Each gives statements in its last column, in an order that works. Where most tables have some, a column before it says whose they are. */
-const BEFORE = [
-  `SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace n WHERE nspname ${OWN} AND nspname <> 'public'
-     AND ($1::oid[] IS NULL OR n.oid IN (SELECT relnamespace FROM pg_class c WHERE ${ASKED} UNION ALL SELECT extnamespace FROM pg_extension)) ORDER BY oid`,
-  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I', extname, nspname)
-     FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' AND ($1::oid[] IS NULL OR cardinality($1) > 0) ORDER BY x.oid`,
+const CREATE_SCHEMAS = `SELECT format('CREATE SCHEMA IF NOT EXISTS %I', nspname) FROM pg_namespace n WHERE nspname ${OWN} AND nspname <> 'public'
+     AND ($1::oid[] IS NULL OR n.oid = ANY ($1) OR n.oid IN (SELECT relnamespace FROM pg_class c WHERE ${ASKED} UNION ALL SELECT extnamespace FROM pg_extension)) ORDER BY oid`
+const CREATE_TYPES = [
   `SELECT format('CREATE TYPE %s AS ENUM (%s)', ${TYPE_NAME}, (SELECT string_agg(quote_literal(enumlabel), ', ' ORDER BY enumsortorder) FROM pg_enum WHERE enumtypid = t.oid))
      ${FROM_TYPES} AND typtype = 'e' ORDER BY t.oid`,
   ...SUPPORTS,
@@ -119,10 +129,20 @@ const BEFORE = [
        || CASE WHEN typnotnull THEN ' NOT NULL' ELSE '' END
        || coalesce((SELECT string_agg(format(' CONSTRAINT %I %s', conname, pg_get_constraintdef(k.oid)), '' ORDER BY conname) FROM pg_constraint k WHERE contypid = t.oid AND convalidated), '')
      ${FROM_TYPES} AND typtype = 'd' ORDER BY t.oid`,
-  `SELECT d.refobjid, format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
+]
+const CREATE_SEQUENCES = `SELECT d.refobjid, format('CREATE SEQUENCE %I.%I AS %s START %s INCREMENT %s MINVALUE %s MAXVALUE %s CACHE %s%s', nspname, s.relname, format_type(seqtypid, NULL),
        seqstart, seqincrement, seqmin, seqmax, seqcache, CASE WHEN seqcycle THEN ' CYCLE' ELSE '' END)
-     FROM ${SEQUENCES} AND d.deptype IS DISTINCT FROM 'i' ORDER BY s.oid`,
-  `SELECT pg_get_functiondef(p.oid) ${FROM_ROUTINES} ORDER BY p.oid`,
+     FROM ${SEQUENCES} AND d.deptype IS DISTINCT FROM 'i' ORDER BY s.oid`
+const CREATE_ROUTINES = `SELECT pg_get_functiondef(p.oid) ${FROM_ROUTINES} ORDER BY p.oid`
+
+/** Each gives statements in its last column, in an order that works. Where most tables have some, a column before it says whose they are. */
+const BEFORE = [
+  CREATE_SCHEMAS,
+  `SELECT format('CREATE EXTENSION IF NOT EXISTS %I SCHEMA %I', extname, nspname)
+     FROM pg_extension x JOIN pg_namespace n ON n.oid = extnamespace WHERE extname <> 'plpgsql' AND ($1::oid[] IS NULL OR cardinality($1) > 0) ORDER BY x.oid`,
+  ...CREATE_TYPES,
+  CREATE_SEQUENCES,
+  CREATE_ROUTINES,
   `SELECT c.oid, format('CREATE %sTABLE %s (%s)', CASE relpersistence WHEN 'u' THEN 'UNLOGGED ' ELSE '' END, ${NAME}, (
        SELECT string_agg(${COLUMN}, ', ' ORDER BY attnum) FROM pg_attribute a JOIN pg_type y ON y.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
        WHERE attrelid = c.oid AND attnum > 0 AND NOT attisdropped AND (attislocal OR NOT ${IS_HEIR})))
@@ -323,13 +343,29 @@ export function schemaOf(
   return readSchema(client, tables, isFinal, async (query) => (await rowsOf(client, query, asked)).map(statementIn))
 }
 
-/** The names of those whose positions `schemaOf` lacks, for want of rights. */
+/** By an object's catalog. */
+const DEFINITIONS: Readonly<Record<string, readonly string[]>> = {
+  pg_namespace: [CREATE_SCHEMAS],
+  pg_type: CREATE_TYPES,
+  pg_proc: [CREATE_ROUTINES, ...SUPPORTS],
+  pg_class: [CREATE_SEQUENCES, POSITIONS, UNUSED_POSITIONS, SEQUENCE_NAMES],
+}
+
+/** Of one schema, type, function, sequence or support. */
+export function definitionOf(client: pg.ClientBase, catalog: string, oid: number): Promise<Schema> {
+  const queries = DEFINITIONS[catalog] ?? SUPPORTS
+  return readSchema(client, [], true, async (query) =>
+    queries.includes(query) ? (await rowsOf(client, query, [oid])).map(statementIn) : [],
+  )
+}
+
+/** The names of those whose positions `schemaOf` lacks, for want of rights. `asked`: tables and sequences. */
 export async function unreadSequencesOf(
   client: pg.ClientBase,
-  tables: readonly Found[],
+  asked: readonly { readonly oid: number }[],
   isWhole: boolean,
 ): Promise<readonly string[]> {
-  return (await rowsOf(client, UNREAD_SEQUENCES, isWhole ? null : tables.map(({ oid }) => oid))).flat() as string[]
+  return (await rowsOf(client, UNREAD_SEQUENCES, isWhole ? null : asked.map(({ oid }) => oid))).flat() as string[]
 }
 
 /** Gives `schemaOf` for each of them alone. A query reads whole catalogs, so it is asked for all at once, and again only where that does not tell. */

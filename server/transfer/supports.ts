@@ -113,10 +113,10 @@ const KINDS = [
   },
 ]
 
-/** Queries as those of schema.ts, for a whole database alone. */
+/** Queries as those of schema.ts, for a whole database or for the supports that are asked for. */
 export const SUPPORTS = KINDS.map(
   ({ from, isCarried, head, rest }) =>
-    `SELECT ${head} || ' ' || ${rest} FROM ${from} WHERE $1::oid[] IS NULL AND ${isCarried('o.oid', EXPORTED)} ORDER BY o.oid, 1`,
+    `SELECT ${head} || ' ' || ${rest} FROM ${from} WHERE ($1::oid[] IS NULL OR o.oid = ANY ($1)) AND ${isCarried('o.oid', EXPORTED)} ORDER BY o.oid, 1`,
 )
 
 /** Those that only policies use. */

@@ -96,3 +96,46 @@ test('a column may have the type of a view', async () => {
   await importTables(client, { from: to }, QUIET)
   expect([await rowsIn(client, 'kept'), await rowsIn(client, 'grouped')]).toEqual([['("(1,a)")'], ['(a)']])
 })
+
+const NEEDY = `CREATE SCHEMA lib; CREATE SEQUENCE lib.numbers; CREATE TABLE parent (id serial);
+  CREATE TYPE lib.mood AS ENUM ('ok'); CREATE DOMAIN lib.moods AS lib.mood[]; CREATE TYPE pair AS (m lib.moods);
+  CREATE TYPE lib.span AS RANGE (subtype = float8); CREATE COLLATION lib.bytes (locale = 'C');
+  CREATE TEXT SEARCH DICTIONARY lib.plain (template = simple); CREATE TEXT SEARCH CONFIGURATION lib.words (parser = default);
+  ALTER TEXT SEARCH CONFIGURATION lib.words ADD MAPPING FOR asciiword WITH lib.plain;
+  CREATE FUNCTION lib.two() RETURNS int IMMUTABLE RETURN 2; CREATE FUNCTION unused() RETURNS int RETURN 0;
+  CREATE FUNCTION twice(int) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1 * lib.two()';
+  CREATE FUNCTION fits(int) RETURNS boolean IMMUTABLE RETURN $1 > 0;
+  CREATE TABLE needy (n int DEFAULT nextval('lib.numbers') CHECK (fits(n)), d int GENERATED ALWAYS AS (twice(n)) STORED,
+    p pair, s lib.span, w text COLLATE lib.bytes) INHERITS (parent);
+  CREATE INDEX ON needy USING gin (to_tsvector('lib.words', w)); INSERT INTO needy DEFAULT VALUES`
+
+test.each([true, false])('a table brings what it uses (named: %s)', { timeout: 60_000 }, async (isNamed) => {
+  const { client, folder } = await begin(NEEDY)
+  const to = join(folder, 'out.parquet')
+  expect(await exportTables(client, { to, ...(isNamed && { tables: ['"needy"'] }) }, QUIET)).not.toHaveProperty(
+    'required',
+  )
+  const { client: target } = await begin('SELECT')
+  await importTables(target, { from: isNamed ? to : join(to, 'needy.parquet') }, QUIET)
+  await target.query('INSERT INTO public.needy DEFAULT VALUES')
+  expect(await rowsIn(target, 'needy')).toEqual(['(1,1,2,,,)', '(2,2,4,,,)'])
+  expect((await target.query("SELECT FROM pg_proc WHERE proname = 'unused'")).rowCount).toBe(0)
+})
+
+test("the target's own sequences and functions stay as they are", { timeout: 60_000 }, async () => {
+  const { client, folder } = await begin(NEEDY)
+  const to = join(folder, 'out.parquet')
+  await exportTables(client, { to, tables: ['needy'] }, QUIET)
+  const { client: target } = await begin(`CREATE SCHEMA lib; CREATE SEQUENCE lib.numbers START 50;
+    CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN -$1`)
+  await importTables(target, { from: to }, QUIET)
+  await target.query('INSERT INTO public.needy DEFAULT VALUES')
+  expect(await rowsIn(target, 'needy')).toEqual(['(1,1,-1,,,)', '(2,50,-50,,,)'])
+})
+
+test('what cannot come along is named', async () => {
+  const { client, folder } = await begin('CREATE TABLE a (id serial PRIMARY KEY); CREATE TABLE b (old a[])')
+  const to = join(folder, 'out.parquet')
+  expect((await exportTables(client, { to, tables: ['b'] }, QUIET)).required).toEqual(['table public.a'])
+  expect((await exportTables(client, { to, tables: ['a', 'b'] }, QUIET)).required).toBeUndefined()
+})
