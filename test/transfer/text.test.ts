@@ -278,3 +278,27 @@ test.each([
   onTestFinished(() => client.release())
   await expect(importTables(client, { from: fileOf('[]', name) }, QUIET)).rejects.toThrow(cause)
 })
+
+test.each<[string, Told, string]>([
+  ['v\n1.2.10\n1.10.11\n', {}, 'v text'],
+  ['version\n2024.1.2\n10.11.12\n', { days: 'dmy' }, 'version text'],
+  ['v\n1.2.10\n', { days: 'dmy' }, 'v date'],
+  ['Datum\n1.2.10\n', {}, 'datum date'],
+  ['a,b,c\n01.02.10,1.2.2010,31.12.24\n', {}, 'a date, b date, c date'],
+])('versions are no dates: %j', async (text, told, types) => {
+  expect((await load(text, told)).types).toBe(types)
+})
+
+test.each([
+  [',a\n0,x\n1,y\n', 'column_1 integer, a text'],
+  [',0\n0,x\n1,y\n', 'column_1 integer, 0 text'],
+  [',Report\nid,a\n0,x\n1,y\n', 'id integer, a text'],
+])('the index of pandas has no name: %j', async (text, types) => {
+  expect(await load(text)).toEqual({ types, rows: ['(0,x)', '(1,y)'] })
+})
+
+test('whole numbers with a fraction of zero go into integers', async () => {
+  const table = 'CREATE TABLE people (a int, b bigint)'
+  expect((await load('a,b\n1.0,\n-20.00,3.0\n', {}, table)).rows).toEqual(['(1,)', '(-20,3)'])
+  for (const cell of ['1.5', '1.000']) await expect(load(`a,b\n${cell},1\n`, {}, table)).rejects.toThrow('line 2')
+})

@@ -16,6 +16,8 @@ export interface FoundColumn {
   readonly slip?: Cell
   /** It is text because its numbers may all be addresses: text loses nothing, and an address would lose its points. */
   readonly mayBeAddresses?: true
+  /** It is text because its dates may all be versions. */
+  readonly mayBeVersions?: true
 }
 
 const KINDS = ['boolean', 'point', 'comma', 'dmy', 'mdy'] as const
@@ -24,6 +26,11 @@ type Kind = (typeof KINDS)[number]
 const AGREEING = 3
 const INT4_MAX = 2 ** 31 - 1
 const INT8_DIGITS = 18
+const VERSION = /^[1-9]\d*\.[1-9]\d*\.[1-9]\d*$/
+/** With points and a short year, a day or month nearly always has two digits. */
+const UNLIKE_DATE = /^(?:\d\.\d\d?|\d\d\.\d)\.\d\d$/
+const DATE_NAME = /(?:^|_)(?:date|day|dato|data|fecha)(?:_|$)|datum|birth|geburt|_(?:at|on|am)$/
+const VERSION_NAME = /(?:^|_)version$/
 
 class ColumnStudy {
   readonly possible = new Set<Kind>(KINDS)
@@ -41,6 +48,8 @@ class ColumnStudy {
   /** 192.168.178.100 is also a number with points between its thousands. */
   #isAllAddresses = true
   #isAllLists = true
+  #isAllVersions = true
+  #isUnlikeDates = false
   readonly #moments = new Set<string>()
   #agreed = 0
   /** A cell that made it text too early to tell, and how many numbers or dates have followed it. */
@@ -52,6 +61,8 @@ class ColumnStudy {
     this.#isAllNorway &&= text.trim() === 'NO'
     this.#isAllAddresses &&= isIPv4(text.trim())
     this.#isAllLists &&= /^\d+(?:,\d+)*$/.test(text)
+    this.#isAllVersions &&= VERSION.test(text.trim())
+    this.#isUnlikeDates ||= this.#isAllVersions && UNLIKE_DATE.test(text.trim())
     this.cells++
     this.#hasDigits ||= /[\d０-９]/.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
@@ -101,8 +112,12 @@ class ColumnStudy {
     return !this.#isAllAddresses && this.possible.has(kind) && !this.possible.has(not)
   }
 
-  /** `decimal`: as the user has said. */
-  found(decimal: Decimal | undefined): FoundColumn {
+  #mayBeVersions(name: string): boolean {
+    return this.#isAllVersions && !DATE_NAME.test(name) && (this.#isUnlikeDates || VERSION_NAME.test(name))
+  }
+
+  /** The conventions are those that the user has said. */
+  found(name: string, { decimal, days }: Partial<Conventions>): FoundColumn {
     const { possible, slip } = this
     if (decimal === '.' && this.isOnly('comma', 'point') && this.#isAllLists) return { type: 'text' }
     if (this.#isAllAddresses && this.cells > 0 && possible.has('comma') && decimal !== '.')
@@ -116,6 +131,8 @@ class ColumnStudy {
       return { type: this.#isLong ? 'bigint' : 'integer' }
     }
     if (possible.has('dmy') || possible.has('mdy')) {
+      if (this.#mayBeVersions(name) && (days === undefined || VERSION_NAME.test(name)))
+        return { type: 'text', mayBeVersions: true }
       const kind = ['timestamptz', 'timestamp', 'date'].find((each) => this.#moments.has(each))
       return { type: kind! }
     }
@@ -131,8 +148,8 @@ export class TableStudy {
   add(fields: readonly string[], line: number): void {
     for (let i = 0; i < this.#columns.length; i++) this.#columns[i]!.add(fields[i] ?? '', line)
   }
-  found({ decimal }: Partial<Conventions>): readonly FoundColumn[] {
-    return this.#columns.map((column) => column.found(decimal))
+  found(names: readonly string[], told: Partial<Conventions>): readonly FoundColumn[] {
+    return this.#columns.map((column, i) => column.found(names[i]!, told))
   }
 
   /** Throws for what can mean two things, and says how to tell. */

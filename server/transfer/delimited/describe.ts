@@ -39,6 +39,8 @@ export function describe(understood: Understood): string {
     lines.push(
       `${name} is text because all its cells may be IPv4 addresses: for numbers, make the table first and say --decimal comma`,
     )
+  for (const { name } of columns.filter(({ mayBeVersions }) => mayBeVersions))
+    lines.push(`${name} is text because all its cells may be versions: for dates, make the table first`)
   return lines.join('\n')
 }
 

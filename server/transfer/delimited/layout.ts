@@ -45,12 +45,14 @@ export function layoutOf(
   const all = sample(text, separator, isWhole)
   const records = excel === null ? all : all.slice(1)
   const width = widthOf(records)
-  const full = records.findIndex(
+  const reaching = records.findIndex(
     (record) => !isFence(record) && filled(record) >= Math.max(1, Math.min(width, 2)) && reaches(record, width),
   )
-  if (full < 0) throw new ConfigError('the file has no rows')
+  if (reaching < 0) throw new ConfigError('the file has no rows')
+  const indexed = told.hasHeader !== false && reaching <= 1 && beginsWithIndex(records, names)
+  const full = indexed ? 0 : reaching
   const top = records[full]!
-  const hasHeader = told.hasHeader ?? (looksLikeHeader(top) || areAmong(top.fields, names))
+  const hasHeader = told.hasHeader ?? (indexed || looksLikeHeader(top) || areAmong(top.fields, names))
   const sparse = records.slice(0, full).findIndex((record) => isSparseRow(record, top, told.hasHeader === false))
   const first = hasHeader || sparse < 0 ? full : sparse
   const above = records.slice(0, first).flatMap((record) => (isEmpty(record) ? [] : [record.fields.join(' ').trim()]))
@@ -114,6 +116,17 @@ const quoteOnlyAsNeeded = (records: readonly TextRecord[], separator: string): b
   )
 const areAmong = (fields: readonly string[], names: readonly string[]): boolean =>
   fields.length > 0 && new Set(fields).size === fields.length && fields.every((field) => names.includes(field))
+
+/** pandas and R leave the column of row labels without a name: `,a` is no title, and `,0,1` no row. */
+function beginsWithIndex([top, next]: readonly TextRecord[], names: readonly string[]): boolean {
+  if (top === undefined || top.fields.length !== next?.fields.length) return false
+  const [corner, ...rest] = top.fields
+  if (corner !== '' || rest.length === 0 || rest.includes('')) return false
+  // A table with other names takes the cells by their order.
+  if (names.length > 0 && !areAmong(['column_1', ...rest], names)) return false
+  if (looksLikeHeader(top)) return !looksLikeHeader(next)
+  return next.fields[0] === '0' && rest.every((name, i) => name === String(i))
+}
 
 /** A title takes one cell or two; a header names nearly all columns. */
 const reaches = (record: TextRecord, width: number): boolean => filled(record) > width / 2

@@ -99,7 +99,7 @@ export async function understand(
     encoding,
     layout,
     conventions: study.conventions(layout.separator, told),
-    columns: study.found(told).map((column, i) => ({ ...column, name: names[i]! })),
+    columns: study.found(names, told).map((column, i) => ({ ...column, name: names[i]! })),
     rows,
     first,
     keepsBlanks,
@@ -198,6 +198,9 @@ export const sqlName = (text: string): string =>
 /** As a server prints them, also those that nobody types. */
 const PRINTED_MOMENT = /^(?:-?infinity|\d{4,}-\d\d-\d\d(?: [\d:.]+(?:[-+][\d:]+)?)?(?: BC)?)$/
 
+/** pandas writes 1.0 once a column has a gap. 1.000 is left to be refused: it may be a thousand. */
+const ZERO_FRACTION = /(?<=\d)\.(?!000$)0+$/
+
 type Convert = (cell: string) => string | undefined
 /** What a type of SQL wants of a cell. */
 function conversion(
@@ -205,8 +208,9 @@ function conversion(
   { decimal, days }: Conventions,
 ): { readonly take: Convert; readonly what: string } | undefined {
   if (type.endsWith(']')) return undefined
-  if (/^(smallint|integer|bigint|numeric|real|double)\b/.test(type))
-    return { take: (cell) => numberOf(cell, decimal), what: 'number' }
+  if (/^(smallint|integer|bigint)\b/.test(type))
+    return { take: (cell) => numberOf(cell, decimal)?.replace(ZERO_FRACTION, ''), what: 'number' }
+  if (/^(numeric|real|double)\b/.test(type)) return { take: (cell) => numberOf(cell, decimal), what: 'number' }
   if (/^(date|timestamp)\b/.test(type))
     return { take: (cell) => momentOf(cell, days)?.text ?? PRINTED_MOMENT.exec(cell)?.[0], what: 'date' }
   if (type === 'boolean')
