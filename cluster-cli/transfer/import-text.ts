@@ -13,6 +13,7 @@ import {
   type Understood,
   understand,
 } from '../../server/transfer/delimited/load.ts'
+import { unpackedName } from '../../server/transfer/file-bytes.ts'
 import { type Where, withClient } from '../../server/transfer/place.ts'
 import { progressOn } from '../../server/transfer/progress.ts'
 import type { TextOptions } from './transfer.ts'
@@ -20,7 +21,7 @@ import type { TextOptions } from './transfer.ts'
 const isTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY
 
 export async function importText(path: string, where: Where, options: TextOptions): Promise<void> {
-  const table = options.table ?? (sqlName(basename(path).replace(/\.[^.]*$/, '')) || 'imported')
+  const table = options.table ?? (sqlName(basename(unpackedName(path)).replace(/\.[^.]*$/, '')) || 'imported')
   // No folder is made before the file is understood.
   const isNew = 'folder' in where && !existsSync(where.folder)
   const present = isNew ? [] : await withClient(where, (client) => columnsOf(client, table))

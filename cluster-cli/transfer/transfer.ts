@@ -76,7 +76,7 @@ export function addTransfer(
 
   connecting(program.command('import'), DATABASE)
     .description(
-      'Reads tables from what export wrote, from any Parquet file, and from CSV and other text as people save it.',
+      'Reads tables from what export wrote, from any Parquet or JSON file, and from CSV and other text as people save it.',
     )
     .argument('[file]')
     .option('--from <file>', 'the same')
@@ -128,4 +128,4 @@ export function addTransfer(
 
 /** One that export wrote lies in a folder, which says what belongs to it. */
 const isText = (path: string): boolean =>
-  /\.(?:csv|tsv|tab|txt)$/i.test(path) && !(statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false)
+  /\.(?:csv|tsv|tab|txt)(?:\.gz)?$/i.test(path) && !(statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false)

@@ -1,21 +1,23 @@
-/** Reads tables from what an export wrote, or from anybody's Parquet files, and all that belongs to them; or nothing when one thing fails. */
+/** Reads tables from what an export wrote, or from anybody's Parquet or JSON files, and all that belongs to them; or nothing when one thing fails. */
 
-import { createReadStream, existsSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
 import { basename, join, resolve } from 'node:path'
 import type pg from 'pg'
-import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
+import { allowedNames } from '../../sql/transfer/column-names.ts'
+import { type Described, describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
 import { withEarlyRelations } from './early.ts'
 import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
 import { prepareExtensions } from './extensions.ts'
-import { AS_IT_IS, FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
+import { bytesOf, isPacked, unpackedName } from './file-bytes.ts'
+import { FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
 import { requireExported } from './from-files.ts'
-import { rowsFromJson } from './json-columns.ts'
-import { describeJsonLines } from './json-lines.ts'
+import { type JsonKey, jsonKeysOf } from './json-keys.ts'
+import { doubtsAbout, loadJson } from './json-load.ts'
 import { withLackingNeeds } from './needs.ts'
-import { counting, type Progress } from './progress.ts'
+import type { Progress } from './progress.ts'
 import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
 import { withoutKnownSupports } from './supports.ts'
@@ -31,7 +33,7 @@ export interface ImportOptions {
 export interface Imported {
   readonly tables: number
   readonly rows: number
-  /** For each extension of another version, and each file with more or fewer rows than the export wrote: it may have been edited on purpose. */
+  /** Extensions of another version, files with more or fewer rows than the export wrote, renamed columns, and doubtful values. */
   readonly warnings?: readonly string[]
 }
 
@@ -42,12 +44,15 @@ export async function importTables(
 ): Promise<Imported> {
   const from = resolve(options.from)
   if (!existsSync(from)) throw new ConfigError(`there is no ${options.from}`)
-  const { schema, files } = (await stat(from)).isDirectory()
-    ? chosenOf(await ofFolder(from), options)
-    : await ofFile(from, options)
+  const {
+    schema,
+    files,
+    keys = [],
+    renamings = [],
+  } = (await stat(from)).isDirectory() ? chosenOf(await ofFolder(from), options) : await ofFile(from, options)
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
-    for (const [i, table] of schema.tables.entries()) counts.push(await load(client, table, files[i]!, progress))
+    for (const [i, table] of schema.tables.entries()) counts.push(await load(client, table, files[i]!, keys, progress))
     return counts
   }
   if (options.append !== true) await requireExported(options.from, schema)
@@ -60,7 +65,8 @@ export async function importTables(
     const written = schema.rowCounts?.[basename(file)] ?? counts[i]
     return written === counts[i] ? [] : `${file} has changed: rows exported ${written}, imported ${counts[i]}`
   })
-  const warnings = [...notes, ...changed]
+  const doubts = keys.length === 0 ? [] : await doubtsAbout(client, schema.tables[0]!, keys)
+  const warnings = [...notes, ...changed, ...renamings, ...doubts]
   const rows = counts.reduce((sum, count) => sum + count, 0)
   return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
 }
@@ -125,6 +131,10 @@ interface Source {
   readonly schema: Schema & Pick<FolderSchema, 'rowCounts'>
   /** One a table. */
   readonly files: readonly string[]
+  /** Of a single file of JSON. */
+  readonly keys?: readonly JsonKey[]
+  /** In words, for columns whose names no table can have. */
+  readonly renamings?: readonly string[]
 }
 
 async function ofFolder(folder: string): Promise<Source> {
@@ -163,22 +173,38 @@ function redirected(schema: Schema, { from, table: said, append }: ImportOptions
   return { ...schema, tables: schema.tables.map((table) => ({ ...table, ...tableCalled(said) })) }
 }
 
+/** An export never writes `.json` or `.gz`. */
+const formatRead = (file: string): FormatName | undefined =>
+  /\.json$/i.test(unpackedName(file)) ? 'jsonl' : formatOf(unpackedName(file))
+
 async function ofFile(file: string, options: ImportOptions): Promise<Source> {
-  const format = formatOf(file)
-  if (format !== 'parquet' && format !== 'jsonl')
+  const format = formatRead(file)
+  if (format === 'jsonl') {
+    const keys = await jsonKeysOf(file)
+    return { ...ofColumns(file, keys, options), keys }
+  }
+  if (format !== 'parquet' || (await isPacked(file)))
     throw new ConfigError(`${basename(file)} cannot be imported as it is: ${adviceFor(file)}`)
-  const { metadata, columns } = await (format === 'parquet' ? describeParquet(file) : describeJsonLines(file))
-  if (metadata !== undefined) return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
+  const { metadata, columns } = await describeParquet(file)
+  if (metadata === undefined) return ofColumns(file, columns, options)
+  return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
+}
+
+function ofColumns(file: string, columns: Described['columns'], options: ImportOptions): Source {
+  const names = allowedNames(columns.map(({ name }) => name))
   const table = {
     ...(options.table === undefined
-      ? { schema: 'public', name: basename(file).replace(/\.\w+$/, '') }
+      ? { schema: 'public', name: basename(unpackedName(file)).replace(/\.\w+$/, '') }
       : tableCalled(options.table)),
-    columns: columns.map(({ name }) => name),
+    columns: names,
   }
-  const described = columns.map(({ name, type }) => `${quoted(name)} ${type}`)
+  const described = columns.map(({ type }, i) => `${quoted(names[i]!)} ${type}`)
   return {
     schema: { tables: [table], before: [`CREATE TABLE ${nameOf(table)} (${described.join(', ')})`], after: [] },
     files: [file],
+    renamings: columns.flatMap(({ name }, i) =>
+      name === names[i] ? [] : `no column can be called "${name}": it is ${names[i]} here`,
+    ),
   }
 }
 
@@ -189,48 +215,33 @@ async function withoutKnownSchemas(client: pg.ClientBase, statements: readonly s
   return statements.filter((statement) => !known.has(statement))
 }
 
-async function load(client: pg.ClientBase, table: Table, file: string, progress: Progress): Promise<number> {
+async function load(
+  client: pg.ClientBase,
+  table: Table,
+  file: string,
+  keys: readonly JsonKey[],
+  progress: Progress,
+): Promise<number> {
   if (table.emptyRows !== undefined) {
     const text = `INSERT INTO ${nameOf(table)} SELECT FROM generate_series(1, $1::bigint)`
     return (await client.query(text, [table.emptyRows])).rowCount ?? 0
   }
-  const format = formatOf(file)
+  const format = formatRead(file)
   if (format === undefined) throw new ConfigError(`${file} is neither Parquet, CSV nor JSON lines`)
   progress.begin(`${table.schema}.${table.name}`, (await stat(file)).size)
-  return await LOADS[format](
-    client,
-    table,
-    counting<Buffer>(createReadStream(file, { highWaterMark: 1 << 18 }), progress),
-  )
-}
-
-type Load = (client: pg.ClientBase, table: Table, pieces: AsyncIterable<Buffer>) => Promise<number>
-const LOADS: Readonly<Record<FormatName, Load>> = {
-  parquet: (client, table, pieces) =>
-    copyIn(client, `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (FORMAT parquet)`, pieces),
-  csv: (client, table, pieces) =>
-    copyIn(client, `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (${FORMATS.csv.options()})`, pieces),
-  async jsonl(client, table, pieces) {
-    await client.query('CREATE TEMPORARY TABLE alopex_lines (line text) ON COMMIT DROP')
-    await copyIn(client, `COPY pg_temp.alopex_lines FROM STDIN (${AS_IT_IS})`, pieces)
-    const lines = `(SELECT btrim(line, e' \\t\\uFEFF') AS line FROM pg_temp.alopex_lines)`
-    const rows = await rowsFromJson(client, table, lines)
-    const { rowCount } = await client.query(
-      `INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE ${rows}`,
-    )
-    await client.query('DROP TABLE pg_temp.alopex_lines')
-    return rowCount ?? 0
-  },
+  if (format === 'jsonl') return await loadJson(client, table, file, keys, progress)
+  const copyOptions = format === 'csv' ? FORMATS.csv.options() : 'FORMAT parquet'
+  const pieces = bytesOf(file, (bytes) => progress.add(bytes))
+  return await copyIn(client, `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (${copyOptions})`, pieces)
 }
 
 const ADVICE: readonly (readonly [ending: RegExp, advice: string])[] = [
-  [/\.(?:gz|zip|bz2|xz|zst)$/i, 'it is compressed, so unpack it first'],
+  [/\.(?:parquet|tar|tgz|zip|bz2|xz|zst)$/i, 'it is compressed, so unpack it first'],
   [/\.(?:xlsx?|ods)$/i, 'save the sheet as CSV first'],
-  [/\.json$/i, 'JSON is read with one object a line, from a file that ends in .jsonl'],
   [/\.sql$/i, 'run it with psql, or give alopex-cli import --dialect mysql for a dump of MySQL'],
   [/\.(?:csv|tsv|tab|txt)$/i, 'it does not say which table it is; alopex-cli import reads such files'],
 ]
 
 const adviceFor = (file: string): string =>
-  ADVICE.find(([ending]) => ending.test(file))?.[1] ??
-  'its format is told by its ending, which has to be .csv, .tsv, .txt, .jsonl or .parquet'
+  ADVICE.find(([ending]) => ending.test(unpackedName(file)))?.[1] ??
+  'its format is told by its ending, which has to be .csv, .tsv, .txt, .json, .jsonl or .parquet'

@@ -6,7 +6,7 @@ import pg from 'pg'
 import { JSON_LINE, nameOf, ownRows, quoted } from './formats.ts'
 import type { Table } from './schema.ts'
 
-interface TypedColumn {
+export interface TypedColumn {
   readonly name: string
   readonly type: string
   /** Without its length, to which a cast would silently truncate. */
@@ -14,6 +14,9 @@ interface TypedColumn {
   /** Booleans, dates, enums, numbers and strings always survive. */
   readonly isScalar: boolean
   readonly isHstore: boolean
+  readonly isNotNull: boolean
+  /** An expression; of an identity too. */
+  readonly default: string | null
 }
 
 /** Finds the columns that need text by sending their values through JSON and back. */
@@ -25,31 +28,14 @@ export async function columnsChangedByJson(client: pg.ClientBase, table: Table):
   return changed
 }
 
-/** A query for the table's rows, from a FROM item with a `line` column. */
-export async function rowsFromJson(client: pg.ClientBase, table: Table, lines: string): Promise<string> {
-  const typed = await typedColumns(client, table)
-  const parts = table.columns.map((name) => {
-    // The INSERT reports a column that the table lacks.
-    const { type = 'text', bareType = 'text', isHstore = false } = typed.find((column) => column.name === name) ?? {}
-    if (isHstore) return { field: `${quoted(name)} json`, value: hstoreOf(`given.${quoted(name)}`, bareType) }
-    return table.textColumns?.includes(name) === true
-      ? { field: `${quoted(name)} text`, value: `given.${quoted(name)}::${bareType}` }
-      : { field: `${quoted(name)} ${type}`, value: `given.${quoted(name)}` }
-  })
-  return `SELECT ${parts.map(({ value }) => value).join(', ')} FROM ${lines} lines,
-    json_to_record(nullif(lines.line, '')::json) given (${parts.map(({ field }) => field).join(', ')}) WHERE lines.line <> ''`
-}
-
-/** Of an object, as JSON shows an hstore, or of its text. The function that makes one has the type's name. */
-const hstoreOf = (json: string, type: string): string => `CASE json_typeof(${json})
-  WHEN 'object' THEN (SELECT coalesce(${type}(array_agg(pair.key), array_agg(pair.value)), '') FROM json_each_text(${json}) pair)
-  ELSE (${json} #>> '{}')::${type} END`
-
-async function typedColumns(client: pg.ClientBase, table: Table): Promise<TypedColumn[]> {
+export async function typedColumns(client: pg.ClientBase, table: Table): Promise<TypedColumn[]> {
   const { rows } = await client.query<TypedColumn>(
     `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, format_type(atttypid, -1) AS "bareType",
-       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typname = 'hstore' AND typtype = 'b' AS "isHstore"
-     FROM pg_attribute JOIN pg_type t ON t.oid = atttypid WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY attnum`,
+       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typname = 'hstore' AND typtype = 'b' AS "isHstore", attnotnull AS "isNotNull",
+       CASE WHEN attidentity = '' THEN pg_get_expr(adbin, adrelid)
+         ELSE format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname)) END AS default
+     FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum
+     WHERE attrelid = $1::regclass AND attnum > 0 ORDER BY attnum`,
     [nameOf(table)],
   )
   return rows

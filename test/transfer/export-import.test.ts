@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
-import { describeJsonLines } from '../../server/transfer/json-lines.ts'
+import { jsonKeysOf } from '../../server/transfer/json-keys.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
@@ -132,7 +132,7 @@ test('a file of JSON lines alone becomes a table', PATIENT, async () => {
 test('a JSON key too long for a column name is refused rather than loaded as NULL', async () => {
   const file = join(temporaryFolder(), 'survey.jsonl')
   writeFileSync(file, JSON.stringify({ ['ü'.repeat(32)]: 1 }))
-  await expect(describeJsonLines(file)).rejects.toThrow('at most 63 bytes')
+  await expect(jsonKeysOf(file)).rejects.toThrow('at most 63 bytes')
 })
 
 test('the help of import names its default database', PATIENT, async () => {

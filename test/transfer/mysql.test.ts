@@ -375,3 +375,17 @@ test('keys of expressions, partitions and uuids do not cost a table its rows', a
   ])
   expect(await db.query(`SELECT n, id, to_regclass('t_plain') AS key FROM t`)).toEqual([{ n: 1, id, key: 't_plain' }])
 })
+
+test('columns with the names of system columns are renamed wherever they are mentioned', async () => {
+  const { left, answer } = await loadText(
+    [
+      "CREATE TABLE `cmax` (`xmin` int, xmax int, w int AS (xmax - `xmin`) STORED, t text DEFAULT 'xmin', PRIMARY KEY (`xmin`));",
+      'INSERT INTO `cmax` (`xmin`, xmax) VALUES (1,4);',
+      'CREATE VIEW v AS select `cmax`.`xmin` AS `xmin` from `cmax`;',
+      'CREATE VIEW other AS select 5 AS xmin;',
+    ].join('\n'),
+  )
+  expect(left).toEqual([expect.stringContaining('xmin_2'), expect.stringContaining('xmax_2')])
+  expect(await answer('cmax')).toBe('(1,4,3,xmin)')
+  expect(await answer('(SELECT v.xmin_2, other.xmin FROM v, other)')).toBe('(1,5)')
+})

@@ -268,9 +268,8 @@ test('a header may have years, and the names of system columns', async () => {
 })
 
 test.each([
-  ['people.csv.gz', 'unpack it'],
+  ['people.csv.zip', 'unpack it'],
   ['people.XLSX', 'save the sheet as CSV'],
-  ['people.json', 'one object a line'],
   ['people', 'told by its ending'],
 ])('%s is refused with the cause', async (name, cause) => {
   opened ??= await Database.open(Config.default().path(':memory:').sessions(2))

@@ -1,10 +1,8 @@
 /** A text file as people save it, as text: its character set is found by its first bytes, or by what the bytes can be. */
 import { isAscii, isUtf8 } from 'node:buffer'
-import { createReadStream } from 'node:fs'
-import { open } from 'node:fs/promises'
 import { ConfigError } from '../../config/config.ts'
+import { bytesOf, headOf } from '../file-bytes.ts'
 
-const PIECE_BYTES = 1 << 18
 const HEAD_BYTES = 4096
 const NEWLINE = 10
 
@@ -12,19 +10,15 @@ export type Encoding = string
 
 /** UTF-8 when all of the file is; what is not was saved by Windows programs of the West. */
 export async function encodingOf(path: string): Promise<Encoding> {
-  const head = await headOf(path)
-  if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le'
-  if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be'
-  // Without a mark: every other byte of such a text is 0.
-  const zeros = [0, 1].map((from) => head.filter((byte, i) => i % 2 === from && byte === 0).length)
-  if (head.length >= 4 && zeros[1]! > head.length / 4 && zeros[0] === 0) return 'utf-16le'
-  if (head.length >= 4 && zeros[0]! > head.length / 4 && zeros[1] === 0) return 'utf-16be'
+  const wide = await utf16Of(path)
+  if (wide !== undefined) return wide
+  const head = await headOf(path, HEAD_BYTES)
   if (head.includes(0)) throw new ConfigError(`${path} is not a text file`)
   let rest: Uint8Array = new Uint8Array(0)
   let line = 1
   let hasCharacters = false
   let bad: number | undefined
-  for await (const piece of createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>) {
+  for await (const piece of bytesOf(path)) {
     const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
     const whole = bytes.subarray(0, bytes.length - cutBytes(bytes))
     rest = bytes.subarray(whole.length)
@@ -48,6 +42,18 @@ export async function encodingOf(path: string): Promise<Encoding> {
   )
 }
 
+/** undefined: it is not in UTF-16. */
+export async function utf16Of(path: string): Promise<Encoding | undefined> {
+  const head = await headOf(path, HEAD_BYTES)
+  if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le'
+  if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be'
+  // Without a mark: every other byte of such a text is 0.
+  const zeros = [0, 1].map((from) => head.filter((byte, i) => i % 2 === from && byte === 0).length)
+  if (head.length >= 4 && zeros[1]! > head.length / 4 && zeros[0] === 0) return 'utf-16le'
+  if (head.length >= 4 && zeros[0]! > head.length / 4 && zeros[1] === 0) return 'utf-16be'
+  return undefined
+}
+
 /** In languages of the West most letters are ASCII: others have whole words without. */
 function requireWestern(path: string, head: Buffer): void {
   const high = head.filter((byte) => byte >= 0x80).length
@@ -64,16 +70,6 @@ function* linesOf(bytes: Buffer): Generator<Buffer> {
     const next = end < 0 ? bytes.length : end + 1
     yield bytes.subarray(at, next)
     at = next
-  }
-}
-
-async function headOf(path: string): Promise<Buffer> {
-  const file = await open(path)
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0)
-    return buffer.subarray(0, bytesRead)
-  } finally {
-    await file.close()
   }
 }
 
@@ -94,8 +90,7 @@ export async function* textOf(
   read: (bytes: number) => void = () => {},
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder(encoding)
-  for await (const piece of createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>) {
-    read(piece.length)
+  for await (const piece of bytesOf(path, read)) {
     yield decoder.decode(piece, { stream: true })
   }
   yield decoder.decode()

@@ -6,7 +6,7 @@
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import pg from 'pg'
-import { SYSTEM_COLUMNS } from '../../../sql/catalog/builtin/system-columns.ts'
+import { freeName, isSystemName } from '../../../sql/transfer/column-names.ts'
 import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted, tableCalled } from '../formats.ts'
@@ -173,21 +173,17 @@ function fenceFilter(firstLine: number, width: number): (record: TextRecord) => 
 
 /** As SQL likes them: small letters, no blanks; each once, and none a system column's. */
 function columnNames({ header, width }: Layout): string[] {
-  const taken = new Set<string>(SYSTEM_COLUMNS.map(({ name }) => name))
+  const taken = new Set<string>()
   return Array.from({ length: width }, (_, i) => {
     const text = header?.fields[i]?.trim() ?? ''
-    const name = sqlName(text) || `column_${i + 1}`
-    let free = name
-    for (let again = 2; taken.has(free); again++) free = `${name}_${again}`
+    const free = freeName(sqlName(text) || `column_${i + 1}`, taken)
     taken.add(free)
     return free
   })
 }
 /** A table's own `"XMin"` or `xmin_` takes a file's `xmin`. */
 const namedLikeSystemColumn = (present: readonly TargetColumn[], field: string): TargetColumn | undefined =>
-  SYSTEM_COLUMNS.some(({ name }) => name === sqlName(field))
-    ? present.find(({ name }) => sqlName(name) === sqlName(field))
-    : undefined
+  isSystemName(sqlName(field)) ? present.find(({ name }) => sqlName(name) === sqlName(field)) : undefined
 export const sqlName = (text: string): string =>
   text
     .toLowerCase()

@@ -2,15 +2,17 @@
  * Loads a dump of MySQL or MariaDB: its tables are read first, then made, filled, and given their keys. What has no counterpart is
  * left out and told, with its line.
  */
-import { open, stat } from 'node:fs/promises'
+import { stat } from 'node:fs/promises'
 import type pg from 'pg'
 import { copyIn } from '../copy-streams.ts'
+import { headOf } from '../file-bytes.ts'
 import { literal, quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
 import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
 import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
+import { RenamedColumns } from './renamed-columns.ts'
 import { type DumpStatement, IN_QUOTES, statementsOf, uncommented } from './statements.ts'
 import { addedBy, type MysqlTable, tableOf, typesOf } from './tables.ts'
 import { DumpTimeZone } from './time-zone.ts'
@@ -74,7 +76,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   await client.query('SET LOCAL search_path = public')
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
-  const { tables, added, counters, nextNumbers, views, names } = await schemaOf(path, progress, left)
+  const { tables, added, counters, nextNumbers, views, names, renamed } = await schemaOf(path, progress, left)
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
     for (const text of table.before) await attempt(line, 'a type', text)
@@ -103,7 +105,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
     }
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables, zone, (remark) => {
+      rows += await insert(client, statement, found, tables, renamed, zone, (remark) => {
         if (!remarks.has(remark)) remarks.set(remark, statement.line)
       })
       await client.query('RELEASE alopex_dump')
@@ -254,9 +256,10 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const counters = new Set<string>()
   const nextNumbers = new Map<string, bigint>()
   const views = new Map<string, DumpStatement>()
+  const renamed = new RenamedColumns()
   const names = new DumpNames(await databaseOf(path))
   for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
-    const statement = opened(text)
+    const statement = renamed.rewrite(opened(text), line)
     for (const name of names.follow(statement, line)) {
       tables.delete(name)
       views.delete(name)
@@ -296,7 +299,9 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   }
   for (const { table } of tables.values())
     for (const column of table.columns) if (column.isCounter) counters.add(`${table.name}.${column.name}`)
-  return { tables, added, counters, nextNumbers, views, names }
+  for (const [old, { name, line }] of renamed.names)
+    left.push({ line, reason: `the name ${old} is a system column's: such columns are called ${name}` })
+  return { tables, added, counters, nextNumbers, views, names, renamed }
 }
 
 /** A table's option `AUTO_INCREMENT=50`. */
@@ -315,12 +320,13 @@ async function insert(
   { text }: DumpStatement,
   [head, name, list]: RegExpExecArray,
   tables: ReadonlyMap<string, Known>,
+  renamed: RenamedColumns,
   zone: DumpTimeZone,
   tell: (remark: string) => void,
 ): Promise<number> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
-  const named = list?.split(',').map((each) => bare(each.trim()))
+  const named = list?.split(',').map((each) => renamed.nameOf(bare(each.trim())))
   const columns =
     named === undefined ? table.columns : named.map((each) => table.columns.find((column) => column.name === each)!)
   const into = columns.filter((column) => column.isLeftOut !== true).map((column) => quoted(column.name))
@@ -373,13 +379,7 @@ const HEAD_BYTES = 1 << 16
 
 /** The name that the dump gives its database. */
 export async function databaseOf(path: string): Promise<string | undefined> {
-  const file = await open(path)
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0)
-    const head = buffer.toString('latin1', 0, bytesRead)
-    const found = /^USE\s+(`[^`]+`|\w+)|^-- (?:Host: .*\s)?Database: *(\S+)\s*$/im.exec(head)
-    return found === null ? undefined : bare((found[1] ?? found[2])!)
-  } finally {
-    await file.close()
-  }
+  const head = (await headOf(path, HEAD_BYTES)).toString('latin1')
+  const found = /^USE\s+(`[^`]+`|\w+)|^-- (?:Host: .*\s)?Database: *(\S+)\s*$/im.exec(head)
+  return found === null ? undefined : bare((found[1] ?? found[2])!)
 }

@@ -2,7 +2,7 @@
  * Cuts a dump of MySQL or MariaDB into statements. Each character of the text is a byte of the file: what is text and what is not
  * only the columns' types tell.
  */
-import { createReadStream } from 'node:fs'
+import { bytesOf } from '../file-bytes.ts'
 
 export interface DumpStatement {
   readonly text: string
@@ -23,8 +23,7 @@ const DELIMITER_LINE = /^\s*DELIMITER\s+(\S+)[^\n]*(?:\n|$)/i
 
 export async function* statementsOf(path: string, read: (bytes: number) => void): AsyncGenerator<DumpStatement> {
   const cutter = new Cutter()
-  for await (const piece of createReadStream(path, { highWaterMark: PIECE_BYTES }) as AsyncIterable<Buffer>) {
-    read(piece.length)
+  for await (const piece of bytesOf(path, read, PIECE_BYTES)) {
     yield* cutter.push(piece.toString('latin1'), false)
   }
   yield* cutter.push('', true)

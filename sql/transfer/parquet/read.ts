@@ -26,6 +26,7 @@ import { OID } from '../../types/oids.ts'
 import { coerceName } from '../../types/text/string-types.ts'
 import type { Type, TypeContext } from '../../types/type.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
+import { allowedNames } from '../column-names.ts'
 import { withLine } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
 import { isUnsigned32 } from './forms.ts'
@@ -111,7 +112,7 @@ export async function* parquetRows(
   context: TypeContext,
 ): AsyncGenerator<ParquetRows, void> {
   const tree = parquetSchema(metadata)
-  const names = shortened(tree.children.map(({ element }) => element.name))
+  const names = shortened(allowedNames(tree.children.map(({ element }) => element.name)))
   checkNames(table, columns, names, isChosen)
   const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
   const read = sources.map((source) => naturalOf(source).natural)
