@@ -24,10 +24,9 @@ const FOREIGN_KEYS = `SELECT c.oid AS child, p.oid AS parent, confdeltype IN ('a
   FROM pg_constraint JOIN pg_trigger c ON c.tgrelid = conrelid JOIN pg_trigger p ON p.tgrelid = confrelid
   WHERE contype = 'f' AND c.oid = ANY ($1) AND p.oid = ANY ($1)`
 
-/** Of rows that could not be applied. */
-export async function waitersAmong(step: Step, stuck: readonly SyncedRow[]): Promise<Waiters> {
+/** Of rows that foreign keys have kept out. */
+export async function waitersAmong(step: Step, rows: readonly SyncedRow[]): Promise<Waiters> {
   const waiters = new Map<SyncedRow, SyncedRow[]>()
-  const rows = stuck.filter(({ problem }) => problem?.code === '23503')
   if (rows.length < 2) return waiters
   const add = (row: SyncedRow, waiter: SyncedRow): void => {
     if (!waiters.has(row)) waiters.set(row, [])

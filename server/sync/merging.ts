@@ -4,7 +4,7 @@
  */
 import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
-import { Entries, idOf, type RowName } from './books.ts'
+import { Entries, idOf, OF_ROWS, overRows, type RowName } from './books.ts'
 import { inOrder, waitersAmong } from './chains.ts'
 import { untie } from './knots.ts'
 import { hasSchema, type Ledger, type Step } from './ledger.ts'
@@ -80,24 +80,27 @@ async function settleAll<N extends RowName>(
   change?: (row: SyncedRow, name: N) => void,
 ): Promise<void> {
   const together = async (): Promise<void> => {
-    const [first] = await step.sql.query<{ id: string }>("SELECT nextval('alopex_sync.outbox_id_seq') AS id")
     const rows = await SyncedRow.loadAll(step, names)
-    for (const [i, row] of rows.entries()) {
-      change?.(row, names[i]!)
-      await row.apply()
-    }
-    await step.sql.execute(OWN_PATH)
-    // Of entries that came after it, the snapshot shows only this step's own.
-    const later = "SELECT FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 LIMIT 1"
-    if ((await step.sql.query(later, [first!.id])).length > 0)
-      throw new SyncError('40001', 'a row was changed after it was read')
-    const entries = new Entries()
-    for (const row of rows) await row.saveWith(entries)
-    await entries.write(step)
+    for (const [i, row] of rows.entries()) change?.(row, names[i]!)
+    await settleTogether(step, rows)
   }
   const areSeveral = names.length > 1 && new Set(names.map(idOf)).size === names.length
   if (areSeveral && (await step.hopefully(together))) return
   for (const name of names) await settle(step, name, (row) => change?.(row, name))
+}
+
+/** Within `hopefully`, of rows that were just loaded. */
+async function settleTogether(step: Step, rows: readonly SyncedRow[]): Promise<void> {
+  const [first] = await step.sql.query<{ id: string }>("SELECT nextval('alopex_sync.outbox_id_seq') AS id")
+  for (const row of rows) await row.apply()
+  await step.sql.execute(OWN_PATH)
+  // Of entries that came after it, the snapshot shows only this step's own.
+  const later = "SELECT FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 LIMIT 1"
+  if ((await step.sql.query(later, [first!.id])).length > 0)
+    throw new SyncError('40001', 'a row was changed after it was read')
+  const entries = new Entries()
+  for (const row of rows) await row.saveWith(entries)
+  await entries.write(step)
 }
 
 async function settle(step: Step, name: RowName, change?: (row: SyncedRow) => void): Promise<void> {
@@ -149,12 +152,14 @@ export async function retryDue(ledger: Ledger): Promise<number> {
   if (!(await hasAny(ledger, 'unapplied WHERE NOT has_failed'))) return 0
   const { retried, hasApplied } = await ledger.stepWithRows(async (step) => {
     const { sql, now, policy } = step
-    const due = await sql.query<RowName & { code: string }>(
-      `SELECT ${NAME}, code FROM alopex_sync.unapplied WHERE NOT has_failed AND (due_at <= $1 OR due_at > $2)
+    const due = await sql.query<RowName & { code: string; attempts: number }>(
+      `SELECT ${NAME}, code, attempts FROM alopex_sync.unapplied WHERE NOT has_failed AND (due_at <= $1 OR due_at > $2)
        ORDER BY due_at LIMIT ${STEP_ROWS}`,
       [now, now + backoffMs(Number.POSITIVE_INFINITY, policy)],
     )
-    const stuck = await retry(step, due, true)
+    // Most likely the end of a chain is still on its way.
+    const leavesChains = due.every(({ attempts }) => attempts + 1 < policy.maxRetries)
+    const stuck = await retry(step, due, true, leavesChains)
     const retried = due.filter(({ code }) => !BUSY.includes(code)).length
     step.retries += retried
     return { retried, hasApplied: stuck.length < due.length }
@@ -196,11 +201,19 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
   return 0
 }
 
-/** Gives those that are still not applied. */
-async function retry(step: Step, names: readonly RowName[], isCounted: boolean): Promise<RowName[]> {
-  const stuck = await tryEach(step, names, isCounted)
+/** Gives those that are still not applied. `leavesChains`: they are not tried as parts of a knot. */
+async function retry(
+  step: Step,
+  names: readonly RowName[],
+  isCounted: boolean,
+  leavesChains = false,
+): Promise<RowName[]> {
+  const stuck = await tryEach(step, await settleChains(step, names), isCounted)
   const rows = [...stuck.keys()]
-  const waiters = await waitersAmong(step, rows)
+  const waiters = await waitersAmong(
+    step,
+    rows.filter(({ problem }) => problem?.code === '23503'),
+  )
   if (stuck.size < 2 || stuck.size < names.length) {
     const hopeless = new Set<SyncedRow>()
     for (const row of inOrder(waiters)) {
@@ -211,9 +224,34 @@ async function retry(step: Step, names: readonly RowName[], isCounted: boolean):
   }
   // Nothing was written since they were loaded.
   const problems = rows.map(({ problem }) => problem)
-  await untie(step, rows, waiters)
+  const chained = new Set(leavesChains ? inOrder(waiters) : [])
+  await untie(
+    step,
+    rows.filter((row) => !chained.has(row)),
+    waiters,
+  )
   for (const [i, row] of rows.entries()) if (row.problem !== problems[i]) await row.save()
   return rows.filter(({ problem }) => problem !== undefined).map((row) => stuck.get(row)!)
+}
+
+/** Chains that are complete go in their order, without a failed attempt for each row. Gives the rows that are left. */
+async function settleChains(step: Step, names: readonly RowName[]): Promise<readonly RowName[]> {
+  const kept = await overRows(step, `SELECT key FROM alopex_sync.unapplied WHERE ${OF_ROWS} AND code = '23503'`, names)
+  const linked = names.filter((name) => kept.has(idOf(name)))
+  if (linked.length < 2) return names
+  const settled = new Set<RowName>()
+  await step.hopefully(async () => {
+    const rows = await SyncedRow.loadAll(step, linked)
+    const ordered = inOrder(
+      await waitersAmong(
+        step,
+        rows.filter(({ table }) => table !== undefined),
+      ),
+    )
+    await settleTogether(step, ordered)
+    for (const row of ordered) if (row.problem === undefined) settled.add(linked[rows.indexOf(row)]!)
+  })
+  return names.filter((name) => !settled.has(name))
 }
 
 async function tryEach(step: Step, names: readonly RowName[], isCounted: boolean): Promise<Map<SyncedRow, RowName>> {

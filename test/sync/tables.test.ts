@@ -446,5 +446,5 @@ test('a chain of rows in no order takes a few attempts for each', { timeout: 120
   await a.sql('DELETE FROM messages')
   await inSync(a)
   expect(await agreed([a, b], 'TABLE messages')).toEqual([])
-  expect(await agreed([b], 'SELECT last_value < 2 * 60 * 5 FROM attempts')).toEqual([[true]])
+  expect(await agreed([b], 'SELECT last_value < 2 * 60 * 2.5 FROM attempts')).toEqual([[true]])
 })
