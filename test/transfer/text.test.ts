@@ -301,3 +301,15 @@ test('whole numbers with a fraction of zero go into integers', async () => {
   expect((await load('a,b\n1.0,\n-20.00,3.0\n', {}, table)).rows).toEqual(['(1,)', '(-20,3)'])
   for (const cell of ['1.5', '1.000']) await expect(load(`a,b\n${cell},1\n`, {}, table)).rejects.toThrow('line 2')
 })
+
+test('an index is told from a title that stands in the second column', async () => {
+  expect((await load(',a\n0,\n1,\n2,x\n')).types).toBe('column_1 integer, a text')
+  expect((await load(',Report\nland,2022\nChad,1\n', { hasHeader: true })).types).toBe('land text, 2022 integer')
+})
+
+test('amounts in several currencies, and codes that begin with E, stay text', async () => {
+  expect(await load('mixed,same,seat\n$5,€5,E5\n€5,6 EUR,E12\n')).toEqual({
+    types: 'mixed text, same integer, seat text',
+    rows: ['($5,5,E5)', '(€5,6,E12)'],
+  })
+})

@@ -28,6 +28,14 @@ const NUMBERS: Readonly<Record<Decimal, RegExp>> = {
   ',': new RegExp(String.raw`^-?(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+|${GROUPS})(?:,\d+)?(?:e[-+]?\d+)?$`, 'iu'),
 }
 
+const SIGNS: Readonly<Record<string, string>> = { EUR: '€', USD: '$', GBP: '£' }
+
+/** Of a cell that is a number. */
+export function currencyOf(cell: string): string | undefined {
+  const found = /[€$£¥]|EUR|USD|GBP|CHF/.exec(cell)?.[0]
+  return found && (SIGNS[found] ?? found)
+}
+
 /** As SQL writes it; undefined: it is no number. Codes are none: 007, +49 170 1234. */
 export function numberOf(cell: string, decimal: Decimal): string | undefined {
   if (/^\s*(?:nan|-?inf(?:inity)?)\s*$/i.test(cell)) return cell.trim()
@@ -35,7 +43,7 @@ export function numberOf(cell: string, decimal: Decimal): string | undefined {
   if (/^\(.*\)$/.test(text)) text = `-${text.slice(1, -1)}`
   else if (/^\d.*-$/.test(text)) text = `-${text.slice(0, -1)}`
   text = text.replaceAll(CURRENCY, '')
-  if (!/\d/.test(text) || !NUMBERS[decimal].test(text) || /^-?0\d/.test(text)) return undefined
+  if (!/^-?[.,]?\d/.test(text) || !NUMBERS[decimal].test(text) || /^-?0\d/.test(text)) return undefined
   const bare = text.replaceAll(decimal === '.' ? /[, \u00a0\u202f'’]/gu : /[. \u00a0\u202f'’]/gu, '')
   return bare.replace(',', '.')
 }

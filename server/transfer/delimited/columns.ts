@@ -4,7 +4,16 @@
  */
 import { isIPv4 } from 'node:net'
 import { ConfigError } from '../../config/config.ts'
-import { type Conventions, type DayOrder, type Decimal, isNothing, momentOf, numberOf, truthOf } from './cells.ts'
+import {
+  type Conventions,
+  currencyOf,
+  type DayOrder,
+  type Decimal,
+  isNothing,
+  momentOf,
+  numberOf,
+  truthOf,
+} from './cells.ts'
 
 export interface Cell {
   readonly text: string
@@ -51,6 +60,9 @@ class ColumnStudy {
   #isAllVersions = true
   #isUnlikeDates = false
   readonly #moments = new Set<string>()
+  #currency: string | undefined
+  /** The first amount in another one: as bare numbers, they would seem comparable. */
+  #otherCurrency: Cell | undefined
   #agreed = 0
   /** A cell that made it text too early to tell, and how many numbers or dates have followed it. */
   #suspect: { readonly cell: Cell; followers: number } | undefined
@@ -73,6 +85,9 @@ class ColumnStudy {
     const point = this.#number(text, '.')
     const comma = this.#number(text, ',')
     if (point !== undefined && comma !== undefined && point !== comma) this.doubtful.number ??= { text, line }
+    const currency = currencyOf(text)
+    this.#currency ??= currency
+    if (currency !== undefined && currency !== this.#currency) this.#otherCurrency ??= { text, line }
     const dmy = this.#moment(text, 'dmy')
     const mdy = this.#moment(text, 'mdy')
     if (dmy !== undefined && mdy !== undefined && dmy !== mdy) this.doubtful.date ??= { text, line }
@@ -125,6 +140,7 @@ class ColumnStudy {
     if (this.#isAllAddresses || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
     if (possible.has('boolean')) return { type: 'boolean' }
     if (this.#hasDigits && (possible.has('point') || possible.has('comma'))) {
+      if (this.#otherCurrency !== undefined) return { type: 'text', slip: this.#otherCurrency }
       // Where the two differ, one of them has a fraction.
       if (!this.#isWhole || (this.doubtful.number !== undefined && possible.has('point') && possible.has('comma')))
         return { type: 'numeric' }

@@ -49,7 +49,9 @@ export function layoutOf(
     (record) => !isFence(record) && filled(record) >= Math.max(1, Math.min(width, 2)) && reaches(record, width),
   )
   if (reaching < 0) throw new ConfigError('the file has no rows')
-  const indexed = told.hasHeader !== false && reaching <= 1 && beginsWithIndex(records, names)
+  // Else the second line may be another title, or the header that the user has spoken of.
+  const mayBeRow = records[1]?.fields[0] === '0' || (reaching <= 1 && told.hasHeader === undefined)
+  const indexed = told.hasHeader !== false && mayBeRow && beginsWithIndex(records, names)
   const full = indexed ? 0 : reaching
   const top = records[full]!
   const hasHeader = told.hasHeader ?? (indexed || looksLikeHeader(top) || areAmong(top.fields, names))
