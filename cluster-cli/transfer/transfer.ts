@@ -59,7 +59,7 @@ export function addTransfer(
       const { exportTables, leftByExport, progress, requireStore, untilHeld, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
-      const { tables, rows, left, unreadSequences, required } = await withClient(
+      const { tables, rows, left, unreadSequences, required, isUnsteady } = await withClient(
         whereOf(from, server),
         async (client) => ({
           ...(await untilHeld(client, () => exportTables(client, options, progress))),
@@ -68,6 +68,8 @@ export function addTransfer(
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)
+      if (isUnsteady === true)
+        process.stderr.write('warning: definitions kept changing during the export: check that it imports\n')
       for (const name of required ?? [])
         process.stderr.write(`not exported: ${name}, which has to be there before an import\n`)
       for (const name of unreadSequences ?? [])

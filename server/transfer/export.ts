@@ -20,12 +20,14 @@ import type { Progress } from './progress.ts'
 import {
   type Found,
   partitionedTablesOf,
+  type Schema,
   schemaOf,
   schemasApart,
   type Table,
   tablesOf,
   unreadSequencesOf,
 } from './schema.ts'
+import { steadySchema } from './steady-schema.ts'
 import { tablesCalled } from './table-names.ts'
 
 export const SCHEMA_FILE = 'schema.json'
@@ -60,6 +62,8 @@ export interface Exported {
   readonly unreadSequences?: readonly string[]
   /** What the named tables use, and an import has to find in its target. */
   readonly required?: readonly string[]
+  /** Definitions kept changing while they were read, so they may not fit each other. */
+  readonly isUnsteady?: boolean
 }
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
@@ -89,7 +93,17 @@ export async function exportTables(
   const needs = hasSchema && !isWhole ? await needsOf(tables) : []
   const required = needs.filter(({ before }) => before.length === 0).map(({ name }) => name)
   const unreadSequences = hasSchema ? await unreadSequencesOf(client, [...tables, ...needs], isWhole) : []
-  const schemaOfAll = async () => withNeeds(await schemaOf(client, tables, isWhole), needs)
+  let isUnsteady = false
+  const schemaOfAll = async (): Promise<Schema> => {
+    if (!isWhole || !hasSchema) return withNeeds(await schemaOf(client, tables, false), needs)
+    return await steadySchema(
+      client,
+      () => schemaOf(client, tables, true),
+      () => {
+        isUnsteady = true
+      },
+    )
+  }
   const workplace = await mkdtemp(`${to}.partial-`)
   const partial = join(workplace, 'export')
   let rows = 0
@@ -131,6 +145,7 @@ export async function exportTables(
     rows,
     ...(unreadSequences.length > 0 && { unreadSequences }),
     ...(required.length > 0 && { required }),
+    ...(isUnsteady ? { isUnsteady } : {}),
   }
 }
 

@@ -1,5 +1,5 @@
 /** An export beside TRUNCATE and ALTER TABLE, after which an older snapshot finds a table empty. */
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -60,4 +60,22 @@ test.each([
   await until(async () => (await db.query('SELECT FROM pg_locks WHERE NOT granted')).length > 0)
   await writer.query('COMMIT')
   expect(await exported).toEqual(expected)
+})
+
+test('a table that comes and goes while the schema is read leaves no trace', { timeout: LIMIT_MS }, async () => {
+  const { reader, writer, to } = await prepare()
+  // Each before the first query about the whole database that has these words.
+  const changes = new Map([
+    ['ADD CONSTRAINT', 'CREATE TABLE late (id serial PRIMARY KEY)'],
+    ['COMMENT ON', 'DROP TABLE late'],
+  ])
+  const query = async (config: { text?: string; values?: unknown[] }, values?: unknown[]) => {
+    for (const [words, change] of changes)
+      if (config.values?.[0] === null && config.text?.includes(words) === true && changes.delete(words))
+        await writer.query(change)
+    return await reader.query(config as { text: string }, values)
+  }
+  expect(await exportTables({ query } as typeof reader, { to }, QUIET)).toEqual({ tables: 2, rows: 2 })
+  expect(changes.size).toBe(0)
+  expect(readFileSync(join(to, 'schema.json'), 'utf8')).not.toContain('late')
 })
