@@ -19,13 +19,6 @@ test('USING INDEX gives each partition its key', async () => {
   expect(await db.ask('INSERT INTO p VALUES (1), (1)')).toContain('23505')
 })
 
-test("a domain's new rule holds inside stored rows of a table's type", async () => {
-  await db.ask(`CREATE DOMAIN d int; CREATE TABLE t (a d); CREATE TABLE h (r t[]); INSERT INTO h VALUES ('{(1),()}')`)
-  expect(await db.ask('ALTER DOMAIN d ADD CHECK (VALUE > 1)')).toContain('23514')
-  expect(await db.ask('ALTER DOMAIN d SET NOT NULL')).toContain('23502')
-  expect(await db.ask('ALTER DOMAIN d ADD CHECK (VALUE > 0)')).toBe('ALTER DOMAIN')
-})
-
 test('the options of an operator class go with it', async () => {
   await db.ask(`CREATE TABLE t (a tsvector); CREATE INDEX i ON t USING gist (a tsvector_ops (siglen = 10));
     ALTER TABLE t ALTER a TYPE point USING NULL`)

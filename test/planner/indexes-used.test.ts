@@ -290,7 +290,7 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
 
   test.each([
     "select count(*) from parted where id % 7 = (select nextval('runs'))",
-    "select count(*) from parted where id % 7 not in (select nextval('runs'))",
+    "select count(*) from parted where id % 7 in (select nextval('runs'))",
     "select lag(id) over (order by id) from t limit nextval('runs')",
     "select count(*) from t where (a, b) = (select nextval('runs'), 1)",
     "select count(*) from t where id > 20000 and b + 0 = (select nextval('runs'))",

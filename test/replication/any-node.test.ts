@@ -61,6 +61,15 @@ test.each(MODES)('EXECUTE and a driver find each other’s statements: %s', { ti
   await client.query('execute e(1); deallocate e')
   await expect(rowsOf('execute e(1)')).rejects.toMatchObject({ code: '26000' })
 
+  await client.query('create table gone ()')
+  await client.query({ name: 'stale', text: 'table gone' })
+  await client.query('drop table gone')
+  expect(await client.query('deallocate all; prepare stale as select 2 as n; execute stale')).toMatchObject([
+    {},
+    {},
+    { rows: [{ n: 2 }] },
+  ])
+
   await client.query('prepare p as table t')
   // The driver sends no Parse for a statement that it believes to have prepared.
   Object.assign(client.connection, { parsedStatements: { p: 'table t' } })

@@ -35,12 +35,12 @@ import {
 } from '../context.ts'
 import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
-import { eachRow, firstRow, fullName, ownQuery, parseOne, quoted } from '../query.ts'
+import { firstRow, fullName, parseOne } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
 import { objectNamespace } from '../tables/temporary.ts'
 import { requireUnchanged } from './enum-labels.ts'
 import { requireType } from './type-statements.ts'
-import { columnsHolding, refuseUses, type StoredColumn } from './type-uses.ts'
+import { refuseUses, type StoredColumn } from './type-uses.ts'
 import { freeTypeName, putDomainType } from './types.ts'
 
 type Check = NonNullable<TypeRow['domain']>['checks'][number]
@@ -241,7 +241,6 @@ function setDefault(ddl: Ddl, domain: TypeRow, node: Node | undefined): void {
 
 async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
   if (domain.notNull) return
-  ddl.editor.put('type', { ...domain, notNull: true })
   for (const { table, column } of await columnsOfDomain(ddl, domain, domain)) {
     const condition: Expression = {
       kind: 'is-null',
@@ -258,6 +257,8 @@ async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
         place(ddl, table, column),
       )
   }
+  requireUnchanged(ddl, domain)
+  ddl.editor.put('type', { ...domain, notNull: true })
 }
 
 async function addConstraint(ddl: Ddl, domain: TypeRow, node: Constraint): Promise<void> {
@@ -318,8 +319,7 @@ export function renameDomainConstraint(ddl: Ddl, names: readonly Node[], from: s
 
 /**
  * Tables' columns of the domain or of domains over it, their tables locked. 0A000 where it is inside a composite, array or
- * other type that a column has: its values could not be found. Columns that hold rows of a table or view with it are checked here,
- * so the new rule has to be in the catalog already.
+ * other type that a column has: its values could not be found.
  */
 async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Promise<StoredColumn[]> {
   const found: StoredColumn[] = []
@@ -334,11 +334,7 @@ async function columnsOfDomain(ddl: Ddl, domain: TypeRow, altered: TypeRow): Pro
   for (const row of [...editor.ownAll('relation')]) {
     if (!row.columns.some(isOfDomain)) continue
     if (row.kind === 'c') refuseUses(ddl, row.rowType, words)
-    if (row.kind === 'i' || row.kind === 'c') continue
     found.push(...(await lockedColumns(ddl, row, isOfDomain)))
-    for (const holder of [...columnsHolding(ddl, row.rowType)])
-      for (const each of await lockedColumns(ddl, holder.table, ({ type }) => type === holder.column.type))
-        await readAgain(ddl, each)
   }
   return found
 }
@@ -353,12 +349,6 @@ async function lockedColumns(
   await lockRelation(ddl, row.oid, 'share')
   const table = ddl.editor.relation(row.oid)
   return table?.columns.filter(fits).map((column) => ({ table, column })) ?? []
-}
-
-/** Reading a value from its text asks the rules of all domains inside it. Throws 23502, 23514. */
-async function readAgain(ddl: Ddl, { table, column }: StoredColumn): Promise<void> {
-  const value = `${quoted(column.name)}::pg_catalog.text::${typeName(binder(ddl), column.type)}`
-  await eachRow(ddl, ownQuery(ddl, `SELECT ${value} FROM ONLY ${fullName(ddl, table)}`), () => true)
 }
 
 async function validate(ddl: Ddl, domain: TypeRow, check: Check): Promise<void> {

@@ -22,7 +22,7 @@ export interface StoredColumn {
 }
 
 /** Those columns: of each table the first one of each such type. */
-export function* columnsHolding(ddl: Ddl, type: Oid): Generator<StoredColumn> {
+function* columnsHolding(ddl: Ddl, type: Oid): Generator<StoredColumn> {
   const { editor } = ddl
   const row = editor.typeRow(type)
   if (row === undefined) return

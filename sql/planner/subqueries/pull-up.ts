@@ -456,7 +456,11 @@ export function pullUpSublinks(
   /** A semijoin comes ahead of a LATERAL's effects only where it asks about one plain relation, and no outer join is in the way. */
   const comesTooLate = (e: Expression): boolean => {
     const reads = [...relationsIn(e)]
-    if (!hasEffects(query.relations.keys()) || reads.some((at) => at >= query.relations.length)) return false
+    if (
+      !hasEffects([...query.relations.keys()].filter((at) => !reads.includes(at))) ||
+      reads.some((at) => at >= query.relations.length)
+    )
+      return false
     const isPlain = reads.length === 1 && lateralNeeds(query.relations[reads[0]!]!, reads[0]!).size === 0
     return !isPlain || hasEffects(query.from.flatMap((item) => inOuterJoins(item)))
   }

@@ -110,9 +110,17 @@ export const mayLast = (sql: string): boolean => MAY_LAST.test(sql)
 export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): Reach {
   const found = new Found()
   let writes = false
+  let isAsBefore = true
+  let executesAhead = 0
   for (const node of nodes) {
     found.isForPrimary = false
     lookAt(node, catalog, found)
+    // Those statements are parsed ahead of the whole text, which must not fail for what the text itself clears away first.
+    isAsBefore &&= !(
+      'DeallocateStmt' in node ||
+      ('TransactionStmt' in node && /ROLLBACK/.test(node.TransactionStmt.kind!))
+    )
+    if (isAsBefore) executesAhead = found.executes?.length ?? 0
     writes ||= found.isForPrimary
   }
   const { leavesState, sets, readsSequence } = found
@@ -130,7 +138,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     isQuery,
     takesSnapshot: nodes.some((node) => DEPENDS.has(Object.keys(node)[0]!)),
     runsOnce: !nodes.every((node) => reads(node) || REPEATABLE.has(Object.keys(node)[0]!)),
-    executes: found.executes,
+    executes: found.executes?.slice(0, executesAhead),
     deallocates: endedBy(nodes, statementOf),
     closes: endedBy(nodes, cursorOf),
     ...named,
