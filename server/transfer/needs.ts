@@ -116,6 +116,8 @@ const PRESENT = [
 /** Adds the statements of the needs that the client's database lacks. */
 export async function withLackingNeeds(client: pg.ClientBase, { needs, ...schema }: Schema): Promise<Schema> {
   if (needs === undefined) return schema
+  // Names are compared as the export has spelled them.
+  await client.query('SET LOCAL quote_all_identifiers = off')
   const present = new Set((await client.query<[string]>({ text: PRESENT, rowMode: 'array' })).rows.flat())
   const absent = needs.filter(({ name }) => !present.has(name))
   const lacking = new Set(absent.filter(({ isDirect }) => isDirect))

@@ -128,6 +128,7 @@ test("the target's own sequences and functions stay as they are", { timeout: 60_
   await exportTables(client, { to, tables: ['needy'] }, QUIET)
   const { client: target } = await begin(`CREATE SCHEMA lib; CREATE SEQUENCE lib.numbers START 50;
     CREATE FUNCTION twice(int) RETURNS int IMMUTABLE RETURN -$1`)
+  await target.query('SET quote_all_identifiers = on')
   await importTables(target, { from: to }, QUIET)
   await target.query('INSERT INTO public.needy DEFAULT VALUES')
   expect(await rowsIn(target, 'needy')).toEqual(['(1,1,-1,,,)', '(2,50,-50,,,)'])
