@@ -21,9 +21,14 @@ const PARTS = `SELECT 'pg_attrdef ' || oid, 'pg_class ' || adrelid FROM pg_attrd
   UNION ALL SELECT ${DEPENDENT}, ${REFERENCED} FROM pg_depend
     WHERE objid >= 16384 AND deptype = 'i' AND 'pg_type'::regclass IN (classid, refclassid)`
 
-/** An object, and what it uses. The catalogs do not know which functions a body calls: those are found by their names. */
+/**
+ * An object, and what it uses. A single table goes without its parents, its partition key and the type that it is OF.
+ * The catalogs do not know which functions a body calls: those are found by their names.
+ */
 const USES = String.raw`SELECT ${DEPENDENT}, ${REFERENCED} FROM pg_depend
-    WHERE refobjid >= 16384 AND deptype = 'n' AND (objid, refobjid) NOT IN (SELECT inhrelid, inhparent FROM pg_inherits)
+    WHERE refobjid >= 16384 AND deptype = 'n'
+      AND NOT (classid = 'pg_class'::regclass AND objsubid = 0 AND refclassid <> 'pg_namespace'::regclass
+        AND objid IN (SELECT oid FROM pg_class WHERE relkind IN ('r', 'p')))
   UNION SELECT 'pg_proc ' || caller, 'pg_proc ' || p.oid
     FROM (SELECT oid, regexp_matches(prosrc, '(\w+)"?\s*\(', 'g') FROM pg_proc WHERE oid >= 16384) calls (caller, words)
     JOIN pg_proc p ON lower(proname::text) = lower(words[1]) WHERE p.oid >= 16384

@@ -140,3 +140,15 @@ test('what cannot come along is named', async () => {
   expect((await exportTables(client, { to, tables: ['b'] }, QUIET)).required).toEqual(['table public.a'])
   expect((await exportTables(client, { to, tables: ['a', 'b'] }, QUIET)).required).toBeUndefined()
 })
+
+test('a table does not bring the types of clauses that it goes without', async () => {
+  const { client, folder } = await begin(`CREATE TYPE pair AS (a int); CREATE TYPE mood AS ENUM ('ok');
+    CREATE FUNCTION slot(int, mood) RETURNS int IMMUTABLE RETURN 1; CREATE TABLE typed OF pair;
+    CREATE TABLE parted (a int) PARTITION BY LIST (slot(a, 'ok')); CREATE TABLE plain (p pair, m mood)`)
+  const { client: target } = await begin('SELECT')
+  for (const name of ['typed', 'parted', 'plain']) {
+    const to = join(folder, `${name}.parquet`)
+    await exportTables(client, { to, tables: [name] }, QUIET)
+    expect((await importTables(target, { from: to }, QUIET)).tables).toBe(1)
+  }
+})
