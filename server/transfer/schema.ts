@@ -281,17 +281,19 @@ const COMMENTS = [
 const POSITIONS = `SELECT d.refobjid, format('SELECT setval(%L, %s)', format('%I.%I', p.schemaname, p.sequencename), p.last_value)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NOT NULL ORDER BY s.oid`
 
+const MAY_READ_SEQUENCE = "(has_table_privilege(s.oid, 'SELECT') AND has_schema_privilege(n.oid, 'USAGE'))"
+
 /** Those that have given no value since they were set, which pg_sequences does not show: a query for each. */
 const UNUSED_POSITIONS = `SELECT d.refobjid, format($$SELECT format('SELECT setval(%%L, %%s, false)', %1$L, last_value) FROM %1$s WHERE NOT is_called AND last_value <> %2$L$$,
     format('%I.%I', p.schemaname, p.sequencename), seqstart)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
-    AND has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
+    AND ${MAY_READ_SEQUENCE} ORDER BY s.oid`
 
-const SEQUENCE_NAMES = `SELECT d.refobjid, format('%I.%I', nspname, s.relname) FROM ${SEQUENCES} AND has_table_privilege(s.oid, 'SELECT')`
+const SEQUENCE_NAMES = `SELECT d.refobjid, format('%I.%I', nspname, s.relname) FROM ${SEQUENCES} AND ${MAY_READ_SEQUENCE}`
 
 const UNREAD_SEQUENCES = `SELECT format('%I.%I', p.schemaname, p.sequencename)
   FROM pg_sequences p, ${SEQUENCES} AND p.schemaname = n.nspname AND p.sequencename = s.relname AND p.last_value IS NULL
-    AND NOT has_table_privilege(s.oid, 'SELECT') ORDER BY s.oid`
+    AND NOT ${MAY_READ_SEQUENCE} ORDER BY s.oid`
 
 /** A partitioned table's come before its partitions'. */
 export const TRIGGER_STATES = `SELECT format('ALTER TABLE %s %s TRIGGER %I', ${NAME},

@@ -152,3 +152,11 @@ test('a table does not bring the types of clauses that it goes without', async (
     expect((await importTables(target, { from: to }, QUIET)).tables).toBe(1)
   }
 })
+
+test('a sequence in a schema that the role may not use does not stop an export', async () => {
+  const { client, folder } = await begin(`CREATE ROLE reader; CREATE SCHEMA lib; CREATE SEQUENCE lib.numbers;
+    CREATE TABLE t (n int DEFAULT nextval('lib.numbers')); GRANT SELECT ON t, lib.numbers TO reader`)
+  await client.query('SET LOCAL ROLE reader')
+  const { unreadSequences } = await exportTables(client, { to: join(folder, 't.parquet'), tables: ['t'] }, QUIET)
+  expect(unreadSequences).toEqual(['lib.numbers'])
+})
