@@ -14,6 +14,7 @@ import { prepareExtensions } from './extensions.ts'
 import { bytesOf, isPacked, unpackedName } from './file-bytes.ts'
 import { FORMATS, type FormatName, formatOf, listed, nameOf, quoted, tableCalled } from './formats.ts'
 import { requireExported } from './from-files.ts'
+import { typedColumns } from './json-columns.ts'
 import { type JsonKey, jsonKeysOf } from './json-keys.ts'
 import { doubtsAbout, loadJson } from './json-load.ts'
 import { withLackingNeeds } from './needs.ts'
@@ -49,7 +50,7 @@ export async function importTables(
     files,
     keys = [],
     renamings = [],
-  } = (await stat(from)).isDirectory() ? chosenOf(await ofFolder(from), options) : await ofFile(from, options)
+  } = (await stat(from)).isDirectory() ? chosenOf(await ofFolder(from), options) : await ofFile(client, from, options)
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
     for (const [i, table] of schema.tables.entries()) counts.push(await load(client, table, files[i]!, keys, progress))
@@ -177,27 +178,35 @@ function redirected(schema: Schema, { from, table: said, append }: ImportOptions
 const formatRead = (file: string): FormatName | undefined =>
   /\.json$/i.test(unpackedName(file)) ? 'jsonl' : formatOf(unpackedName(file))
 
-async function ofFile(file: string, options: ImportOptions): Promise<Source> {
+async function ofFile(client: pg.ClientBase, file: string, options: ImportOptions): Promise<Source> {
   const format = formatRead(file)
   if (format === 'jsonl') {
     const keys = await jsonKeysOf(file)
-    return { ...ofColumns(file, keys, options), keys }
+    return { ...(await ofColumns(client, file, keys, options)), keys }
   }
   if (format !== 'parquet' || (await isPacked(file)))
     throw new ConfigError(`${basename(file)} cannot be imported as it is: ${adviceFor(file)}`)
   const { metadata, columns } = await describeParquet(file)
-  if (metadata === undefined) return ofColumns(file, columns, options)
+  if (metadata === undefined) return await ofColumns(client, file, columns, options)
   return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
 }
 
-function ofColumns(file: string, columns: Described['columns'], options: ImportOptions): Source {
-  const names = allowedNames(columns.map(({ name }) => name))
-  const table = {
-    ...(options.table === undefined
+async function ofColumns(
+  client: pg.ClientBase,
+  file: string,
+  columns: Described['columns'],
+  options: ImportOptions,
+): Promise<Source> {
+  const target =
+    options.table === undefined
       ? { schema: 'public', name: basename(unpackedName(file)).replace(/\.\w+$/, '') }
-      : tableCalled(options.table)),
-    columns: names,
-  }
+      : tableCalled(options.table)
+  const present = options.append === true ? await typedColumns(client, target) : []
+  const names = allowedNames(
+    columns.map(({ name }) => name),
+    present.map(({ name }) => name),
+  )
+  const table = { ...target, columns: names }
   const described = columns.map(({ type }, i) => `${quoted(names[i]!)} ${type}`)
   return {
     schema: { tables: [table], before: [`CREATE TABLE ${nameOf(table)} (${described.join(', ')})`], after: [] },

@@ -28,7 +28,10 @@ export async function columnsChangedByJson(client: pg.ClientBase, table: Table):
   return changed
 }
 
-export async function typedColumns(client: pg.ClientBase, table: Table): Promise<TypedColumn[]> {
+export async function typedColumns(
+  client: pg.ClientBase,
+  table: Pick<Table, 'schema' | 'name'>,
+): Promise<TypedColumn[]> {
   const { rows } = await client.query<TypedColumn>(
     `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, format_type(atttypid, -1) AS "bareType",
        typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typname = 'hstore' AND typtype = 'b' AS "isHstore", attnotnull AS "isNotNull",

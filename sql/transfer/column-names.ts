@@ -10,8 +10,10 @@ export function freeName(name: string, taken: ReadonlySet<string>): string {
   return free
 }
 
-/** Changes only those that a table cannot have. */
-export function allowedNames(names: readonly string[]): readonly string[] {
+/** Changes only those that a table cannot have. `present`: the target's columns, since a view may have an `xmin`. */
+export function allowedNames(names: readonly string[], present: readonly string[]): readonly string[] {
   const taken = new Set(names)
-  return names.map((name, i) => (name === '' || isSystemName(name) ? freeName(name || `column_${i + 1}`, taken) : name))
+  return names.map((name, i) =>
+    name === '' || (isSystemName(name) && !present.includes(name)) ? freeName(name || `column_${i + 1}`, taken) : name,
+  )
 }

@@ -108,3 +108,14 @@ test('arrays of JSON come back into their table', async () => {
   expect((await client.query('SELECT t::text FROM t')).rows).toEqual(before.rows)
   expect(warnings).toEqual([expect.stringContaining('lists of lists in c')])
 })
+
+test("a view's own xmin takes the file's", async () => {
+  const from = join(folder, 't.parquet')
+  await client.query(`CREATE TABLE boxes (x int); CREATE VIEW t AS SELECT x AS xmin FROM boxes;
+    CREATE FUNCTION put() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO boxes VALUES (NEW.xmin); RETURN NEW; END';
+    CREATE TRIGGER put INSTEAD OF INSERT ON t FOR EACH ROW EXECUTE FUNCTION put();
+    COPY (SELECT 2 AS xmin) TO '${from}' (FORMAT parquet)`)
+  await append('{"xmin": 1}')
+  await importTables(client, { from, append: true }, QUIET)
+  expect(await rows()).toEqual([{ xmin: 1 }, { xmin: 2 }])
+})

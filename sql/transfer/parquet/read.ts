@@ -112,7 +112,9 @@ export async function* parquetRows(
   context: TypeContext,
 ): AsyncGenerator<ParquetRows, void> {
   const tree = parquetSchema(metadata)
-  const names = shortened(allowedNames(tree.children.map(({ element }) => element.name)))
+  const inFile = tree.children.map(({ element }) => element.name)
+  const wanted = columns.map(({ name }) => name)
+  const names = shortened(allowedNames(inFile, wanted))
   checkNames(table, columns, names, isChosen)
   const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
   const read = sources.map((source) => naturalOf(source).natural)
