@@ -23,6 +23,7 @@ export async function loadJson(
   await client.query('CREATE TEMPORARY TABLE alopex_lines (line text) ON COMMIT DROP')
   await copyIn(client, `COPY pg_temp.alopex_lines FROM STDIN (${AS_IT_IS})`, lines())
   const typed = await typedColumns(client, table)
+  const takesDefaults = keys.some(({ isSparse }) => isSparse) && !(await mayFillNulls(client, table))
   const fields: string[] = []
   const values = table.columns.map((name, i) => {
     const [column, key] = [typed.find((each) => each.name === name), keys[i]]
@@ -32,7 +33,7 @@ export async function loadJson(
     const field = key?.name ?? name
     if (field !== '') fields.push(`${quoted(field)} ${type}`)
     const value = convert(field === '' ? unnamedField(type) : `given.${quoted(field)}`)
-    if (key?.isSparse !== true || !column.isNotNull || column.default === null) return value
+    if (!takesDefaults || key?.isSparse !== true || !column.isNotNull || column.default === null) return value
     return `CASE WHEN lines.line::json -> ${literal(field)} IS NULL THEN (${column.default})::${column.bareType} ELSE ${value} END`
   })
   const given = fields.length === 0 ? '' : `, json_to_record(lines.line::json) given (${fields.join(', ')})`
@@ -40,6 +41,13 @@ export async function loadJson(
     SELECT ${values.join(', ')} FROM pg_temp.alopex_lines lines${given}`)
   await client.query('DROP TABLE pg_temp.alopex_lines')
   return rowCount ?? 0
+}
+
+/** Whether it has a trigger BEFORE INSERT FOR EACH ROW, which may have a value of its own for a NULL. */
+async function mayFillNulls(client: pg.ClientBase, table: Table): Promise<boolean> {
+  const text = `SELECT FROM pg_trigger WHERE tgtype & 7 = 7 AND tgenabled <> 'D'
+    AND (tgrelid = $1::regclass OR tgrelid IN (SELECT relid FROM pg_partition_tree($1::regclass)))`
+  return (await client.query(text, [nameOf(table)])).rows.length > 0
 }
 
 /** What the file may have meant in another way than it was loaded. */

@@ -119,3 +119,11 @@ test("a view's own xmin takes the file's", async () => {
   await importTables(client, { from, append: true }, QUIET)
   expect(await rows()).toEqual([{ xmin: 1 }, { xmin: 2 }])
 })
+
+test('a missing key is left to a trigger that may fill it', async () => {
+  await client.query(`CREATE TABLE t (a int NOT NULL DEFAULT 0);
+    CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN NEW.a = coalesce(NEW.a, 7); RETURN NEW; END';
+    CREATE TRIGGER fill BEFORE INSERT ON t FOR EACH ROW EXECUTE FUNCTION fill()`)
+  await append('{"a": 1}\n{}')
+  expect(await rows()).toEqual([{ a: 1 }, { a: 7 }])
+})
