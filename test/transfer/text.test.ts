@@ -313,3 +313,7 @@ test('amounts in several currencies, and codes that begin with E, stay text', as
     rows: ['($5,5,E5)', '(€5,6,E12)'],
   })
 })
+
+test('a first row of numbers is a header only above an index that counts', async () => {
+  expect((await load(',0\n0,5\n3,4\n')).rows).toHaveLength(3)
+})

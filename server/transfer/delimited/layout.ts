@@ -120,14 +120,16 @@ const areAmong = (fields: readonly string[], names: readonly string[]): boolean 
   fields.length > 0 && new Set(fields).size === fields.length && fields.every((field) => names.includes(field))
 
 /** pandas and R leave the column of row labels without a name: `,a` is no title, and `,0,1` no row. */
-function beginsWithIndex([top, next]: readonly TextRecord[], names: readonly string[]): boolean {
+function beginsWithIndex([top, ...rows]: readonly TextRecord[], names: readonly string[]): boolean {
+  const [next] = rows
   if (top === undefined || top.fields.length !== next?.fields.length) return false
   const [corner, ...rest] = top.fields
   if (corner !== '' || rest.length === 0 || rest.includes('')) return false
   // A table with other names takes the cells by their order.
   if (names.length > 0 && !areAmong(['column_1', ...rest], names)) return false
   if (looksLikeHeader(top)) return !looksLikeHeader(next)
-  return next.fields[0] === '0' && rest.every((name, i) => name === String(i))
+  const isCounted = rows.filter((row) => !isBlank(row)).every(({ fields }, i) => fields[0] === String(i))
+  return next.fields[0] === '0' && isCounted && rest.every((name, i) => name === String(i))
 }
 
 /** A title takes one cell or two; a header names nearly all columns. */
