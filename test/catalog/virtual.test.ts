@@ -3,6 +3,7 @@ import { beforeAll, describe, expect, test } from 'vitest'
 import { builtinCatalog } from '../../sql/catalog/builtin/bootstrap.ts'
 import { dataTable, decodeRow, extensionTable, fields } from '../../sql/catalog/builtin/tsv.ts'
 import type { RelationRow, VirtualContext } from '../../sql/catalog/catalog.ts'
+import { grantsOf } from '../../sql/catalog/privileges/system-grants.ts'
 import { openCatalogStore } from '../../sql/catalog/store/store.ts'
 import type { CatalogView } from '../../sql/catalog/store/view.ts'
 import { ArrayValue, type Value } from '../../sql/types/value.ts'
@@ -306,7 +307,7 @@ describe('rows of descriptors', async () => {
     const mark = editor.mark()
     const row = editor.relationByName(PG_CATALOG, 'pg_authid')!
     const before = rows(editor, 'pg_class').length
-    editor.put('relation', { ...row, acl: ['=r/10'] })
+    editor.put('system-grants', grantsOf({ ...row, acl: ['=r/10'] }))
     expect(rows(editor, 'pg_class', { relname: 'pg_authid' })).toMatchObject([
       { relkind: 'r', relacl: ArrayValue.of(['=r/postgres']) },
     ])
