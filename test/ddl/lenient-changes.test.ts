@@ -29,3 +29,9 @@ test('a view is no parent', async () => {
   await db.ask('CREATE TABLE t (a int); CREATE VIEW v AS SELECT 1 AS a')
   expect(await db.ask('ALTER TABLE t INHERIT v')).toContain('42809')
 })
+
+test("a bare system column in a subquery's join is the joined table's, not the outer one's", async () => {
+  await db.ask('CREATE TABLE batch AS SELECT generate_series(1, 3) AS id')
+  const first = 'SELECT ctid FROM batch JOIN (SELECT 1 AS id) x USING (id)'
+  expect(await db.ask(`DELETE FROM batch WHERE ctid IN (${first})`)).toBe('DELETE 1')
+})

@@ -14,5 +14,3 @@ do $$declare t int := 1; j json; begin select to_json(t.*) into j from t where i
 do $$declare xmin int := 15; n int; begin select count(*) into n from t join t u using (id) where u.a > xmin; raise notice '%', n; end$$;
 create function beyond(xmax int) returns bigint language sql as 'select count(*) from t join t u using (id) where u.a > xmax';
 select beyond(15);
-create table other as select 1 k;
-select (select tableoid::regclass from other join other o on true) from t;
