@@ -42,7 +42,7 @@ export function impliedBy(catalog: Catalog, condition: Expression, predicate: Ex
 const [BOOLEAN_EQUAL, BOOLEAN_UNEQUAL] = [91, 85]
 
 /** One spelling of its top: `x = true` is `x`, `x = false` is `NOT x`, and NOT goes inside where it can. */
-function normalized(catalog: Catalog, e: Expression): Expression {
+export function normalized(catalog: Catalog, e: Expression): Expression {
   const not = (arg: Expression): Expression => ({ kind: 'not', arg, type: OID.bool, typmod: -1 })
   if (e.kind === 'call' && (e.operator === BOOLEAN_EQUAL || e.operator === BOOLEAN_UNEQUAL)) {
     const [arg, other] = e.args[0]!.kind === 'const' ? e.args.toReversed() : e.args

@@ -59,11 +59,11 @@ export function callsVolatile(level: Level, tree: unknown): boolean {
 }
 
 /** What it does with this level's columns succeeds for all their values. */
-export const neverFails = (catalog: Catalog, e: Expression, isTotal = isLeakproof): boolean =>
+export const neverFails = (catalog: Catalog, e: Expression): boolean =>
   !some(e, (node) => {
     if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
     if (node.kind === 'relabel') return hasDomainRules(catalog, node.type)
-    return (node.kind !== 'call' && node.kind !== 'any-array') || !isTotal(catalog.function(node.function))
+    return (node.kind !== 'call' && node.kind !== 'any-array') || !isLeakproof(catalog.function(node.function))
   })
 const isLeakproof = (row: FunctionRow | undefined): boolean => row?.leakproof === true
 const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'and', 'or', 'not', 'is-null', 'boolean-test'])
@@ -79,14 +79,6 @@ export const runsForEachRow = (e: Expression): boolean =>
 /** The parts of a condition that must all hold. */
 export const conjuncts = (e: Expression | undefined): Expression[] =>
   e === undefined ? [] : e.kind === 'and' ? e.args.flatMap(conjuncts) : [e]
-
-/** To a filter NULL is as good as false: `a = NULL OR b = 5`, of a parameter that was left out, is `b = 5`. */
-export function withoutNullAlternatives(e: Expression): Expression {
-  if (e.kind !== 'and' && e.kind !== 'or') return e
-  const isVoid = (arg: Expression): boolean => e.kind === 'or' && arg.kind === 'const' && arg.value === null
-  const args = e.args.map(withoutNullAlternatives).filter((arg) => !isVoid(arg))
-  return args.length === 0 ? e : args.length === 1 ? args[0]! : { ...e, args }
-}
 
 /**
  * The conditions on a view and those inside it, each in their order. A cast outside comes after the test inside that it counts on, as
@@ -111,16 +103,31 @@ const MATCHES: ReadonlySet<number> = new Set([850, 851, 1633, 1634, 1254, 1256, 
  */
 export function guardsFirst(catalog: Catalog, conditions: readonly Expression[]): readonly Expression[] {
   if (conditions.length < 2) return conditions
-  const isSafe = (e: Expression): boolean => {
-    const isMatch = e.kind === 'call' && MATCHES.has(e.function) && e.args[1]!.kind === 'const'
-    const asked = isMatch ? e.args[0]! : e
-    return neverFails(catalog, asked, takesAllValues) && !some(asked, mayFailAlone)
-  }
+  const isSafe = (e: Expression): boolean => cannotFail(catalog, e)
   const first = conditions.findIndex((e) => workOf(e) > 1 && !isSafe(e))
   if (first < 0) return conditions
   const rest = conditions.slice(first)
   const ahead = new Set(rest.filter((e) => workOf(e) < workOf(rest[0]!) && isSafe(e)))
   return [...conditions.slice(0, first), ...ahead, ...rest.filter((e) => !ahead.has(e))]
+}
+
+/** Whatever the columns and parameters hold. It may still tell of a row by the time that it takes, unlike `neverFails`. */
+export const cannotFail = (catalog: Catalog, e: Expression): boolean => !some(e, (node) => !isTotal(catalog, node))
+
+/** The same but for the values in it that read no row. */
+export const takesAllRows = (catalog: Catalog, e: Expression): boolean =>
+  !some(e, (node) => !isTotal(catalog, node) && relationsIn(node).size > 0)
+
+const PLAIN: ReadonlySet<Expression['kind']> = new Set([...SILENT, 'const', 'param', 'sql-value', 'coalesce'])
+const PRINTED: ReadonlySet<number> = new Set([OID.int2, OID.int4, OID.int8, OID.uuid])
+
+function isTotal(catalog: Catalog, e: Expression): boolean {
+  if (e.kind === 'relabel') return !hasDomainRules(catalog, e.type)
+  if (e.kind === 'array') return !e.nested
+  if (e.kind === 'coerce-io') return e.type === OID.text && PRINTED.has(e.arg.type)
+  if (e.kind === 'call' && MATCHES.has(e.function)) return e.args[1]!.kind === 'const'
+  if (e.kind !== 'call' && e.kind !== 'any-array' && e.kind !== 'distinct') return PLAIN.has(e.kind)
+  return takesAllValues(catalog.function(e.function))
 }
 
 const NOW = 1299
@@ -132,7 +139,8 @@ const mayFailAlone = (node: Expression) =>
   relationsIn(node).size === 0
 
 /** These are not called leakproof, but fail for no value. */
-const TOTAL = /^(numeric_(eq|ne|lt|le|gt|ge)|(enum|citext)_(eq|ne)|jsonb_(object_field(_text)?|contains|exists))$/
+const TOTAL =
+  /^(now|lower|upper|numeric_(eq|ne|lt|le|gt|ge)|(enum|citext)_(eq|ne)|jsonb_(object_field(_text)?|contains|exists))$/
 const takesAllValues = (row: FunctionRow | undefined): boolean =>
   isLeakproof(row) || (row !== undefined && row.body === undefined && TOTAL.test(row.name))
 

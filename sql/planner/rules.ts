@@ -20,8 +20,9 @@ export const RULES = [
   'drop-unused-columns', // what nobody reads of a subquery is not computed (pushdown.ts)
   'drop-unused-joins', // a left join by a unique key, whose columns nobody reads, is left out (unused-joins.ts)
   // Conditions go where they leave out rows soonest.
+  'not-inwards', // NOT (a <> 5 AND b <> 7) → a = 5 OR b = 7 (plain-conditions.ts)
   'push-conditions', // into subqueries, below their groups and windows, into the branches of a UNION (pushdown.ts)
-  'having-before-groups', // a HAVING that reads only keys of GROUP BY → WHERE (pushdown.ts)
+  'having-before-groups', // a HAVING that reads no aggregate → WHERE (pushdown.ts)
   'keys-into-subqueries', // a join's conditions go into a subquery too: a long view is run for each of a few outer rows (subquery.ts)
   'conditions-from-or', // (a.x = 1 AND b.y = 1) OR (a.x = 2 AND b.y = 2) → also a.x = 1 OR a.x = 2 (derived.ts)
   'conditions-across-equality', // a.x = b.x AND a.x = 5 → also b.x = 5; a subquery b gets other comparisons too (equalities.ts)
@@ -46,7 +47,7 @@ export const RULES = [
   'first-rows-of-joins', // under EXISTS, or LIMIT without an order, partners are looked up instead of hashed first (select.ts)
   'offset-below-joins', // rows that OFFSET skips are not left-joined by a unique key (order.ts)
   // Orders that rows have already.
-  'drop-constant-keys', // keys of ORDER BY that are the same for all rows (select.ts)
+  'drop-constant-keys', // keys of ORDER BY that are the same for all rows (constant-keys.ts)
   'order-below-joins', // with LIMIT, an index's order is kept through joins (select.ts)
   'order-after-equality', // an index (a, b) gives the order of b where a = 5 (scan.ts)
   'order-of-lists', // … and the order of a, b where a IN (1, 2) (scan.ts)

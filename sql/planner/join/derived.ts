@@ -8,9 +8,8 @@
  */
 
 import type { Expression } from '../../plan/expression.ts'
-import { sameExpression } from '../../plan/walk.ts'
-import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, isVolatile, relationsIn } from '../conditions.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
+import { disjunction, factored } from '../plain-conditions.ts'
 import { acrossEqualities } from './equalities.ts'
 import { type JoinContext, type Member, within } from './join-pair.ts'
 
@@ -24,23 +23,12 @@ export function withDerived(
   return [...split, ...acrossEqualities(c, split, isInside)]
 }
 
-const disjunction = (arms: readonly (readonly Expression[])[]): Expression => ({
-  kind: 'or',
-  args: arms.map((arm) => conjunction(arm)!),
-  type: OID.bool,
-  typmod: -1,
-})
-
 /** The condition as several that together say the same. */
 function fromOr(c: JoinContext, e: Expression, members: readonly Member[]): Expression[] {
   if (e.kind !== 'or' || relationsIn(e).size < 2 || members.some((member) => within(e, member.relations))) return [e]
   if (isVolatile(c.level, e) || !c.level.shared.applies('conditions-from-or')) return [e]
-  const whole = e.args.map(conjuncts)
-  const has = (list: readonly Expression[], part: Expression): boolean =>
-    list.some((each) => sameExpression(each, part))
-  const common = whole[0]!.filter((part) => whole.every((arm) => has(arm, part)))
-  const arms = whole.map((arm) => arm.filter((part) => !has(common, part)))
-  if (arms.some((arm) => arm.length === 0)) return common
+  const { common, arms } = factored(e.args)
+  if (arms.length === 0) return common
   const rest = disjunction(arms)
   const implied = members.flatMap((member) => {
     const own = arms.map((arm) => arm.filter((part) => relationsIn(part).size > 0 && within(part, member.relations)))

@@ -3,6 +3,7 @@
  * sides). An outer join is one member of its pool, planned inside first: as a whole, or for the values of one row of the others.
  * EXISTS and IN of WHERE are joined after the pool, or to one member before it (semijoin.ts).
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { FromItem } from '../../plan/query.ts'
@@ -19,6 +20,7 @@ import {
 import { COST, DISABLED } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { costOf, type Path, pathOf, projected, rowsOf } from '../path.ts'
+import { plainConjuncts } from '../plain-conditions.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
 import { withDerived } from './derived.ts'
@@ -152,13 +154,13 @@ function flatten(
     // One table, with the conditions of its policies and barriers, the innermost first.
     const guards: Expression[] = []
     let inner: FromItem = item
-    for (; inner.kind === 'join'; inner = inner.left) guards.unshift(...foldedConjuncts(c, inner.on))
+    for (; inner.kind === 'join'; inner = inner.left) guards.unshift(...plainConjuncts(c.level.shared, inner.on))
     members.push(baseMember(c, inner.relation, guards))
     return
   }
   const padded = { inner: [], left: [item.right], right: [item.left], full: [item.left, item.right] }[item.type]
   if (padded.every((side) => rejectsPadded(c, above, relationsOf(side)))) {
-    const on = foldedConjuncts(c, item.on)
+    const on = plainConjuncts(c.level.shared, item.on)
     for (const side of [item.left, item.right]) flatten(c, side, members, conditions, [...above, ...on])
     conditions.push(...on)
     return
@@ -171,10 +173,6 @@ function flatten(
 const rejectsPadded = (c: JoinContext, above: readonly Expression[], padded: ReadonlySet<number>): boolean =>
   c.level.shared.applies('reduce-outer-joins') &&
   above.some((e) => rejectsNulls(c.level, e, (column) => padded.has(column.relation)))
-
-/** The parts of a join's condition, constants folded; TRUE is none. */
-const foldedConjuncts = (c: JoinContext, on: Expression | undefined): Expression[] =>
-  on === undefined ? [] : conjuncts(c.level.shared.fold(on)).filter((e) => !(e.kind === 'const' && e.value === true))
 
 function baseMember(c: JoinContext, relation: number, guards: readonly Expression[] = []): Member {
   const source = c.relations[relation]!
@@ -274,7 +272,7 @@ function outerJoin(
     ;[outerItem, innerItem] = [innerItem, outerItem]
     ;[outerSet, innerSet] = [innerSet, outerSet]
   }
-  const on = foldedConjuncts(c, item.on)
+  const on = plainConjuncts(c.level.shared, item.on)
   const strict = (set: ReadonlySet<number>): boolean => rejectsPadded(c, above, set)
   if (type === 'full') {
     if (strict(innerSet) && strict(outerSet)) type = 'inner'
@@ -455,7 +453,12 @@ function joinPool(
     const inside = new Set(head.flatMap((member) => [...member.relations]))
     const within1 = usable.filter((e) => within(e, union(inside, available)))
     const path = cheapest(joinPool(c, head, within1, [], available, slotOf))
-    const whole: Member = { relations: inside, needs: NONE, lookups: 'none', paths: () => [path] }
+    const whole: Member = {
+      relations: inside,
+      needs: NONE,
+      lookups: 'none',
+      paths: (asked, _, slots) => [filtered(c, path, asked, slots)],
+    }
     const left = conditions.filter((e) => !within1.includes(e))
     return joinPool(c, [whole, ...ordered.slice(head.length)], left, semis, available, slotOf)
   }

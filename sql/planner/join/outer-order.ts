@@ -6,11 +6,13 @@
  *
  * The conditions of the inner joins join those of WHERE, and find their own way down.
  */
+
 import type { Expression } from '../../plan/expression.ts'
 import { joinOf } from '../../plan/joins.ts'
 import { type FromItem, NO_RELATION } from '../../plan/query.ts'
 import { conjuncts, inOrderOfWork, isVolatile, neverFails, relationsIn } from '../conditions.ts'
 import { costOf, type Path } from '../path.ts'
+import { plainConjuncts } from '../plain-conditions.ts'
 import { relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { INNER_JOINS, needsOf, planFrom } from './join.ts'
@@ -61,7 +63,7 @@ function takeApart(c: JoinContext, item: FromItem, parts: Parts): void {
   } else if (item.type === 'inner' && item.security !== true && item.place === undefined) {
     takeApart(c, item.left, parts)
     takeApart(c, item.right, parts)
-    parts.conditions.push(...conjuncts(item.on && c.level.shared.fold(item.on)))
+    parts.conditions.push(...plainConjuncts(c.level.shared, item.on))
   } else parts.kept.push(item)
 }
 

@@ -4,8 +4,9 @@
  *   conditions   a = $1 and b > t.x and c like 'q%'      index (a, b)
  *   bounds       equal [ $1 ], lower t.x                  filter  c like 'q%'
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Catalog, IndexKey, RelationRow } from '../../catalog/catalog.ts'
+import type { Catalog, IndexKey, PartitionKey, RelationRow } from '../../catalog/catalog.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import { hasByteEquality, hasKeyOrder, isLooseRow, keyHasEquality, namedRow } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
@@ -14,9 +15,10 @@ import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
 import { sameExpression, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { conjunction, conjuncts, isVolatile, rebase, relationsIn } from '../conditions.ts'
+import { conjunction, isVolatile, rebase, relationsIn } from '../conditions.ts'
 import { elementsIn, INTEGERS, TIMES } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
+import { plainConjuncts } from '../plain-conditions.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
 import { impliedBounds } from './implied-bounds.ts'
 import type { ScanRequest } from './scan.ts'
@@ -44,13 +46,15 @@ export const indexesByKey = (catalog: Catalog, table: RelationRow): RelationRow[
 
 /** The parts of an index's predicate; undefined: the conditions may want rows that it does not have. */
 export function predicateOf(r: ScanRequest, { index }: RelationRow, conditions: readonly Expression[]) {
-  const { catalog, fold } = r.level.shared
-  const parts = conjuncts(index!.predicate).map((part) => fold(rebase(part, r.relation)))
-  return parts.every((part) => conditions.some((e) => impliedBy(catalog, e, part))) ? parts : undefined
+  const { shared } = r.level
+  if (index!.predicate === undefined) return []
+  const parts = plainConjuncts(shared, rebase(index!.predicate, r.relation))
+  const all = conjunction(conditions)
+  return parts.every((part) => all !== undefined && impliedBy(shared.catalog, all, part)) ? parts : undefined
 }
 
 /** Conditions come with their constants computed; the catalog has an expression as it was written. */
-export function isKeyOf(r: ScanRequest, key: IndexKey, e: Expression): boolean {
+export function isKeyOf(r: ScanRequest, key: IndexKey | PartitionKey, e: Expression): boolean {
   const bare = stripRelabel(e)
   if (key.expression === undefined)
     return bare.kind === 'var' && bare.level === 0 && bare.relation === r.relation && bare.column === key.column
@@ -131,11 +135,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       use(equality.source)
       continue
     }
-    const isNull = conditions.find((e) => {
-      // IS NOT DISTINCT FROM NULL is bound as NOT (… IS NOT NULL).
-      const test = e.kind === 'not' ? e.arg : e
-      return !isHash && test.kind === 'is-null' && test.negated === (test !== e) && !test.argIsRow && isKey(test.arg)
-    })
+    const isNull = conditions.find((e) => !isHash && e.kind === 'is-null' && !e.negated && !e.argIsRow && isKey(e.arg))
     if (isNull !== undefined) {
       equal.push({ kind: 'null' })
       use(isNull)

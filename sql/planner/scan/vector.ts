@@ -15,11 +15,11 @@ import { impliedBy } from '../../catalog/implies.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { sameExpression, some } from '../../plan/walk.ts'
-import { conjunction, conjuncts, filterOf, rebase, relationsIn } from '../conditions.ts'
+import { conjunction, filterOf, relationsIn } from '../conditions.ts'
 import { COST, DISABLED } from '../estimate.ts'
 import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import { type Path, pathOf, type WantedOrder } from '../path.ts'
-import { columnCondition, isComparable, isKeyOf } from './key-range.ts'
+import { columnCondition, isComparable, isKeyOf, predicateOf } from './key-range.ts'
 import { entriesOf, type ScanRequest } from './scan.ts'
 import { columnsUsed } from './used.ts'
 import { type Distance, distanceIn, isAscending } from './vector-order.ts'
@@ -126,8 +126,8 @@ function pathsOf(r: ScanRequest, source: Source, index: RelationRow, order: Want
   if (distance === undefined || !isAscending(first, distance)) return []
   const { value, query } = sides(r, key, distance.call)!
 
-  const parts = conjuncts(info.predicate).map((e) => level.shared.fold(rebase(e, r.relation)))
-  if (!parts.every((part) => r.conditions.some((e) => impliedBy(catalog, e, part)))) return []
+  const parts = predicateOf(r, index, r.conditions)
+  if (parts === undefined) return []
   const tenants = tenantValues(r, info.keys.slice(0, -1))
   if (tenants === undefined) return []
 

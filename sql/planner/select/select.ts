@@ -5,23 +5,16 @@
  *
  * Set operations have trees of queries in the place of all that (set-operation).
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { membersOf } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
-import type { FromItem, OrderKey, Query, Relation, Target } from '../../plan/query.ts'
+import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
 import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import {
-  aheadOfGuards,
-  callsVolatile,
-  conjuncts,
-  guardsFirst,
-  isVolatile,
-  rejectsNulls,
-  withoutNullAlternatives,
-} from '../conditions.ts'
+import { aheadOfGuards, callsVolatile, conjuncts, guardsFirst, isVolatile, rejectsNulls } from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -33,6 +26,7 @@ import { infoOf, layoutOf, ROW_KEY } from '../layout.ts'
 import type { Level, OuterParam, OutputKey, QueryPlanner } from '../level.ts'
 import { passSlots } from '../outer.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf, satisfies, type WantedOrder } from '../path.ts'
+import { plainCondition } from '../plain-conditions.ts'
 import { partnersOf, planRecheck, relationsUnder } from '../recheck.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { unitedPath } from '../scan/family.ts'
@@ -47,6 +41,7 @@ import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
+import { withoutConstantKeys } from './constant-keys.ts'
 import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct, withDistinctByKey } from './distinct.ts'
 import {
   addOnce,
@@ -103,8 +98,7 @@ export function planRows(
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
   const pulled = pullUpLockedLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
   const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, havingAsWhere(level, pulled)))
-  const folded =
-    flat.where === undefined ? flat : { ...flat, where: withoutNullAlternatives(level.shared.fold(flat.where)) }
+  const folded = flat.where === undefined ? flat : { ...flat, where: plainCondition(level.shared, flat.where) }
   const joined = pullUpSublinks(level, withAnswers(level, folded))
   const pays = hashingPays(level, estimator, joined)
   const query = hashExists(level, joined.query, pays)
@@ -238,25 +232,11 @@ const lockKeys = (query: Query): Expression[] =>
     typmod: -1,
   }))
 
-/** `ORDER BY CASE WHEN 'day' = 'name' THEN name END, CASE WHEN 'day' = 'day' THEN day END` is an order that an index may have. */
-function withoutConstantKeys({ shared }: Level, query: Query): Query {
-  const mayFold = ({ target }: OrderKey) => ['case', 'const'].includes(query.targets[target]!.expression.kind)
-  const keys = query.orderBy.filter(mayFold).map(({ target }) => target)
-  if (keys.length === 0 || isGrouped(query) || !isPlainRows(query) || !shared.applies('drop-constant-keys'))
-    return query
-  const targets = query.targets.map((each, at) =>
-    keys.includes(at) ? { ...each, expression: shared.fold(each.expression) } : each,
-  )
-  const orderBy = query.orderBy.filter(({ target }) => targets[target]!.expression.kind !== 'const')
-  return orderBy.length === 0 ? query : { ...query, targets, orderBy }
-}
-
 function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
+  const sorted = isGrouped(given) || !isPlainRows(given) ? given : withoutConstantKeys(level, given)
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    withKeysApart(
-      numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, withoutConstantKeys(level, given)))),
-    ),
+    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, sorted)))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )

@@ -42,6 +42,7 @@ import { within } from '../join/join-pair.ts'
 import { hasLateralEffects, inOuterJoins, lateralNeeds } from '../join/laterals.ts'
 import type { SemiJoin } from '../join/semijoin.ts'
 import type { Level } from '../level.ts'
+import { plainConjuncts } from '../plain-conditions.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { hasIndexOn, type Pays } from './hash-or-probe.ts'
@@ -524,7 +525,7 @@ export function pullUpSublinks(
     if (item.type !== 'inner') return item
     const joined = { ...item, left: fromJoins(item.left, isInPlace), right: fromJoins(item.right, isInPlace) }
     if (item.on === undefined || !some(item.on, (node) => node.kind === 'subquery')) return joined
-    const given = conjuncts(level.shared.fold(item.on))
+    const given = plainConjuncts(level.shared, item.on)
     if (callsVolatile(level, given)) return joined
     const [before, found] = [current, [] as SemiJoin[]]
     const rest = isInPlace ? placed(joined, given, found) : { ...joined, on: conjunction(sort(given, found)) }
@@ -613,7 +614,7 @@ function toJoin(
   if (e.link.kind !== 'any' && !exists) return undefined
   const base = query.relations.length
   const moved = lowerOuter(shape, base)
-  const where = conjuncts(moved.where && level.shared.fold(moved.where))
+  const where = plainConjuncts(level.shared, moved.where)
   const isAcross = (each: Expression): boolean => [...relationsIn(each)].some((relation) => relation < base)
   // The one subquery of a view inside may become a join in its turn, and takes the conditions along that may guard it.
   const [only, more] = [...where, ...moved.from.flatMap(conditionsIn)].filter((each) => isVolatile(level, each))
@@ -622,7 +623,7 @@ function toJoin(
   const isTaken = (each: Expression): boolean => isAcross(each) || (takesAll && relationsIn(each).size > 0)
   const taken: Expression[] = []
   const from = moved.from.map((item) => withoutConditions(item, isTaken, taken))
-  const own = taken.flatMap((each) => (isAcross(each) ? [] : conjuncts(level.shared.fold(each))))
+  const own = taken.flatMap((each) => (isAcross(each) ? [] : plainConjuncts(level.shared, each)))
   const on = [...inOrderOfWork(where, own), ...taken.filter(isAcross)]
   // The inside is planned by itself.
   if (from.some((item) => conditionsIn(item).some(isAcross))) return undefined
@@ -678,11 +679,22 @@ function givesKeys(level: Level, query: Query, e: Expression & { kind: 'subquery
   if (readsOutside(e.query, -1) && conjuncts(query.where).some(isLookUp)) return false
   const rowsOf = (table: Oid): number =>
     catalog.children(table).reduce((rows, child) => rows + rowsOf(child.oid), sizes.rows(table))
-  return link.left.some((left) => {
+  const isLookedUp = (of: Query, left: Expression): boolean => {
     const column = left.kind === 'relabel' ? left.arg : left
-    const relation = column.kind === 'var' && column.level === 0 ? query.relations[column.relation] : undefined
-    return relation?.kind === 'table' && hasIndexOn(level, query, column) && rowsOf(relation.oid) >= LOOKED_UP_ROWS_MIN
-  })
+    if (column.kind !== 'var' || column.level > 0 || column.column < 1) return false
+    const relation = of.relations[column.relation]!
+    if (relation.kind === 'subquery')
+      return (
+        query.rowLocks.length === 0 && isRepeatable(catalog, e, true) && showsKey(relation.query, column.column - 1)
+      )
+    return relation.kind === 'table' && hasIndexOn(level, of, column) && rowsOf(relation.oid) >= LOOKED_UP_ROWS_MIN
+  }
+  const showsKey = (view: Query, target: number): boolean =>
+    view.limit === undefined &&
+    (view.setOperation === undefined
+      ? isLookedUp(view, view.targets[target]!.expression)
+      : view.relations.some((branch) => branch.kind === 'subquery' && showsKey(branch.query, target)))
+  return link.left.some((left) => isLookedUp(query, left))
 }
 
 /** SELECT * FROM (query), under the name that PostgreSQL gives it. */
