@@ -396,7 +396,10 @@ export interface Pruning {
   readonly tests: readonly PartitionTest[]
 }
 
-/** A condition on a column of the table that was named, by its attribute number. Strategies are those of b-trees: < <= = >= >. */
+/**
+ * A condition on a column of the table that was named, by its attribute number; -1, -2 … stand for the expressions at these places of its
+ * key. Strategies are those of b-trees: < <= = >= >.
+ */
 export type PartitionTest =
   | {
       readonly kind: 'compare'

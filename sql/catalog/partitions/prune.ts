@@ -35,7 +35,14 @@ export function survivors(
       return
     }
     const partitions = partitionsOf(catalog, each)
-    const ask: Question = { catalog, partitions, columns: columnsIn(table, each), valueFor, context }
+    const ask: Question = {
+      catalog,
+      partitions,
+      columns: columnsIn(table, each),
+      isNamed: each === table,
+      valueFor,
+      context,
+    }
     const found = passing(ask, tests)
     for (const partition of partitions.all) if (found === undefined || found.has(partition)) visit(partition)
   }
@@ -48,6 +55,7 @@ interface Question {
   readonly partitions: Partitions
   /** By attribute number of the named table: this one's. */
   readonly columns: readonly number[]
+  readonly isNamed: boolean
   readonly valueFor: ValueOf
   readonly context: CallContext
 }
@@ -108,7 +116,7 @@ function byKeys(ask: Question, tests: readonly Simple[]): Found {
   for (const test of tests) {
     const own = columns[test.column]!
     partitions.partitioning.keys.forEach((key, i) => {
-      if (key.column === 0 || key.column !== own) return
+      if (key.column === 0 ? !ask.isNamed || test.column !== -1 - i : key.column !== own) return
       const at = wanted[i]!
       if (test.kind === 'null') {
         if (test.negated) at.isPresent = true
@@ -153,7 +161,7 @@ function byHash({ catalog, partitions, context }: Question, wanted: readonly Wan
   for (const [i, each] of wanted.entries()) {
     const value = each.isNull ? null : equalTo(each)
     if (value === undefined) return undefined
-    const { type } = partitions.partitioning.keys[i]!
+    const type = catalog.baseType(partitions.partitioning.keys[i]!.type)
     // No narrower integer is equal to it, and their hash functions do not take it.
     if (typeof value === 'bigint' && (type === OID.int2 || type === OID.int4)) return NONE
     values.push(value)

@@ -13,7 +13,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { isVolatile, relationsIn } from '../conditions.ts'
 import { layoutOf } from '../layout.ts'
-import { columnCondition, isComparable, isOtherTime } from './key-range.ts'
+import { columnCondition, isComparable, isKeyOf, isOtherTime } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
 
 export const partitionTests = (r: ScanRequest, table: RelationRow): PartitionTest[] =>
@@ -24,11 +24,15 @@ function testOf(r: ScanRequest, table: RelationRow, e: Expression): PartitionTes
   const lower = (value: Expression) => r.level.lower(value, layoutOf([]), r.slotOf)
   const own = (arg: Expression) => {
     const column = stripRelabel(arg)
+    const { keys } = table.partitioning!
+    const type = catalog.baseType(column.type)
+    const at = keys.findIndex((key) => column.kind !== 'var' && key.type === column.type && isKeyOf(r, key, column))
+    if (at >= 0) return { column: -1 - at, type }
     if (column.kind !== 'var' || column.level > 0 || column.relation !== r.relation || column.column <= 0)
       return undefined
     // No subquery is run for a test that may say nothing.
-    const isKey = table.partitioning!.keys.some((key) => key.column === column.column)
-    return isKey || !some(e, (node) => node.kind === 'outer') ? column : undefined
+    const isKey = keys.some((key) => key.column === column.column)
+    return isKey || !some(e, (node) => node.kind === 'outer') ? { column: column.column, type } : undefined
   }
   switch (e.kind) {
     case 'and':
@@ -61,7 +65,7 @@ function testOf(r: ScanRequest, table: RelationRow, e: Expression): PartitionTes
       )
         return undefined
       const element = catalog.typeRow(e.right.type)?.element
-      if (element === undefined || !isComparable(column.type, element)) return undefined
+      if (element === undefined || !isComparable(column.type, catalog.baseType(element))) return undefined
       if (![...relationsIn(e.right)].every((each) => each !== r.relation && r.available.has(each))) return undefined
       return { kind: 'any', column: column.column, array: lower(e.right) }
     }
@@ -71,7 +75,7 @@ function testOf(r: ScanRequest, table: RelationRow, e: Expression): PartitionTes
       if (found === undefined || column === undefined) return undefined
       const { strategy, value } = found
       const test = { kind: 'compare', column: column.column } as const
-      if (isComparable(column.type, value.type)) return { ...test, strategy, value: lower(value) }
+      if (isComparable(column.type, catalog.baseType(value.type))) return { ...test, strategy, value: lower(value) }
       if (!isOtherTime(column.type, value.type)) return undefined
       const ends = strategy === 3 ? ([2, 4] as const) : ([strategy < 3 ? 2 : 4] as const)
       return {
