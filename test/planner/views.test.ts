@@ -42,6 +42,16 @@ const TABLES = `
   create view hidden with (security_barrier) as select * from feed where id % 2 = 0;
   create view whole as select p.*, f.name as owner, r.at as replied, t.at as total from post p left join few f on f.id = p.k
     left join reply r on r.id = f.k + 20000 and r.at > 5 left join totals t on t.k = p.k;
+  create view uneven as select 'post' as kind, id, k, at, name, ci from post union all select 'reply', id, k, at, name, ci from reply
+    union all (select 'first', -id, k, id, name, ci from few order by id limit 5)
+    union all select 'all', -50, max(k), count(*), null, null from few
+    union all select 'rank', -60 - id, k, rank() over (order by id), name, ci from few;
+  create view tallied as select 'count'::text as kind, p.id, p.k, count(r.id) as at, p.name, p.ci
+    from post p left join reply r on r.k = p.at group by p.id;
+  create view sorted as select 'post'::text as kind, id, k, at, name, ci from post order by name desc;
+  create view named as select kind, id, l.k, at, l.name, ci from post p
+    left join lateral (select 'post'::text as kind, p.k, lower(name) as name) l on true;
+  create index on post (lower(name));
   create role reader; grant select on post to reader; alter table post enable row level security; create policy most on post using (id % 5 > 0);
   create view guarded as table post; alter view guarded owner to reader;
   analyze`
@@ -59,6 +69,22 @@ const SERVED = [
   'select v.id, p.name from feed v join post p on p.id = v.k order by v.at, v.id limit 5',
   'select at, id from post union all select at, id from reply order by 1, 2 limit 5 offset 3',
   'select min(at), max(at) from feed',
+  'select * from uneven where k = 7',
+  "select * from uneven where name = 'n5'",
+  "select * from uneven where kind = 'first'",
+  'select v.id from few f join uneven v on v.k = f.k where f.id = 2',
+  "select * from tallied where name = 'n5'",
+  "select id, count(*) from post group by id having name like 'n123%'",
+  'select k, count(*) from post group by k having k = (select 7)',
+  'select * from sorted order by at, id limit 5',
+  "select * from named where name = 'n5'",
+  'select id from feed where k in (select k from few order by id limit 2)',
+  'select v.id from few f join feed v on v.k = f.k or v.name = f.name where f.id = 2',
+  'select p.id from few f left join (select id, name, 1 as one from post) p on lower(p.name) = f.name and one = 1 where f.id = 2',
+  'select id from post where not (id <> 5 and k <> 7)',
+  'select id from post where not id not in (5, 6)',
+  'select p.id from few f left join post p on not (p.k <> f.k or p.at = 5) where f.id = 2',
+  'select p.id from few f left join post p on p.k = f.k or p.at = null where f.id = 2',
   'select max(k) from parted',
   'select * from (select k from post intersect select k from reply) both_have where k = 7',
   'select id from post where note is not null',
@@ -93,7 +119,7 @@ const JOINS: readonly (readonly [string, number])[] = [
 ]
 
 const oneOf = fc.constantFrom
-const view = oneOf('feed', 'mixed', 'wide', 'once', 'totals', 'split', 'hidden')
+const view = oneOf('feed', 'mixed', 'wide', 'once', 'totals', 'split', 'hidden', 'uneven', 'tallied', 'sorted', 'named')
 const direction = oneOf('', 'desc', 'nulls first', 'desc nulls last')
 const where = oneOf('true', 'v.at > 4000', "v.kind <> 'post'", 'v.k is null', 'v.at % 7 = v.k % 7', 'v.at is not null')
 const on = oneOf(
@@ -105,6 +131,9 @@ const on = oneOf(
   'v.ci = f.ci collate "C"',
   "v.ci = 'A7' and v.k > f.k",
   'v.k = any (f.ks)',
+  '(v.k = f.k or lower(v.name) = f.name)',
+  'not (v.k <> f.k or v.at not in (0, 3, 31, 62))',
+  '(v.k = f.k and v.at > 2000 or v.k = f.k and f.id = 2)',
   'v.at between f.id and f.k',
   'v.k = f.k and v.at > f.id * 200',
 )

@@ -11,7 +11,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { OrderKey, Query, Relation } from '../../plan/query.ts'
 import { withoutTextLabel } from '../../plan/walk.ts'
-import { isByValue, isVolatile, relationsIn } from '../conditions.ts'
+import { cannotFail, isByValue, isVolatile, relationsIn } from '../conditions.ts'
 import { filtered } from '../join/join-pair.ts'
 import { infoOf, layoutOf } from '../layout.ts'
 import type { Level, QueryPlanner } from '../level.ts'
@@ -32,6 +32,8 @@ interface Derived {
   readonly plan: Plan
   /** The conditions that did not go inside. */
   readonly rest: readonly Expression[]
+  /** Of these, what the plan's estimate has counted already. */
+  readonly partly: readonly Expression[]
 }
 
 /** A group is made anew for each row that asks for it, and large groups are asked for most. */
@@ -88,7 +90,7 @@ export class Subqueries {
   #plan(r: ScanRequest, conditions: readonly Expression[], order: readonly OrderKey[]): Derived {
     const { level, relation } = r
     const child = level.child()
-    const { query: pushed, rest } = pushConditions(level, queryOf(r), relation, conditions)
+    const { query: pushed, rest, partly = [] } = pushConditions(level, queryOf(r), relation, conditions)
     const limited = this.#limited?.relation === relation && rest.length + order.length === 0 ? this.#limited : undefined
     const query = limited?.conditions.every((e) => conditions.includes(e))
       ? { ...pushed, limit: limited.limit }
@@ -99,7 +101,7 @@ export class Subqueries {
     else if (rest.length === 0 && query.limit === undefined) child.rowsWanted = this.#firstRows
     const sorted = order.length === 0 ? query : inOrder(query, order)!
     const plan = this.#planQuery(child, this.#dropsColumns ? withoutUnused(level, sorted, r.wanted) : sorted)
-    const derived = { asked: conditions, order: JSON.stringify(order), child, plan, rest }
+    const derived = { asked: conditions, order: JSON.stringify(order), child, plan, rest, partly }
     this.#planned.set(relation, [...(this.#planned.get(relation) ?? []), derived])
     return derived
   }
@@ -117,9 +119,13 @@ function readsOnly(e: Expression, relation: number): boolean {
 const placeOf = (r: ScanRequest, e: Expression): number | undefined =>
   e.kind === 'var' && e.level === 0 && e.relation === r.relation && e.column > 0 ? e.column - 1 : undefined
 
-/** A comparison of a column with other relations' values, which answers alike for all rows of a group. */
+/** Comparisons of a column, or of its `lower`, with other relations' values, which answer alike for all rows of a group. */
 function isLookup(r: ScanRequest, e: Expression): boolean {
   const { catalog, applies } = r.level.shared
+  if (e.kind === 'or' || e.kind === 'and') return cannotFail(catalog, e) && e.args.every((arg) => isLookup(r, arg))
+  const isKey = (side: Expression): boolean =>
+    placeOf(r, withoutTextLabel(side)) !== undefined ||
+    (side.kind === 'call' && readsOnly(side, r.relation) && cannotFail(catalog, side))
   const sides = e.kind === 'call' ? e.args : e.kind === 'any-array' && !e.all ? [e.left, e.right] : []
   const operator = 'operator' in e ? e.operator : undefined
   if (sides.length !== 2 || operator === undefined || !applies('keys-into-subqueries')) return false
@@ -127,7 +133,7 @@ function isLookup(r: ScanRequest, e: Expression): boolean {
     isByValue(catalog.operator(operator)) &&
     catalog.btreeStrategy(operator) !== undefined &&
     !isVolatile(r.level, e) &&
-    sides.some((side) => placeOf(r, withoutTextLabel(side)) !== undefined) &&
+    sides.some(isKey) &&
     sides.some((side) => !relationsIn(side).has(r.relation)) &&
     [...sides, ...sides.map(withoutTextLabel)].every((side) => hasByteEquality(catalog, collationOf(side)))
   )
@@ -146,7 +152,7 @@ function wantedKeys(r: ScanRequest): OrderKey[] {
   return inOrder(query, keys) === undefined ? [] : keys
 }
 
-function pathOf(r: ScanRequest, { asked, child, plan, rest }: Derived): Path {
+function pathOf(r: ScanRequest, { asked, child, plan, rest, partly }: Derived): Path {
   const { level, estimator, relations, slotOf } = r
   const relation = relationOf(r)
   const columns = relation.columns.map((_, i) => i + 1)
@@ -166,8 +172,10 @@ function pathOf(r: ScanRequest, { asked, child, plan, rest }: Derived): Path {
   }
   const above = r.conditions.filter((e) => !asked.includes(e) || rest.includes(e))
   const result = filtered({ level, estimator, relations, scan: () => [] }, path, above, slotOf)
-  if (child.rankedRows === undefined) return result
-  const others = above.filter((e) => !readsOnly(e, r.relation) || rankBoundOf(level, relation.query, [e]) === undefined)
-  const rows = Math.ceil(Math.min(child.rankedRows, plan.estimate.rows) * estimator.share(others, relations)) || 1
+  const { rankedRows } = child
+  if (rankedRows === undefined && partly.length === 0) return result
+  const isRank = (e: Expression) => readsOnly(e, r.relation) && rankBoundOf(level, relation.query, [e]) !== undefined
+  const others = above.filter((e) => !isRank(e) && !partly.includes(e))
+  const rows = Math.ceil(Math.min(rankedRows ?? Infinity, plan.estimate.rows) * estimator.share(others, relations)) || 1
   return { ...result, plan: { ...result.plan, estimate: { ...result.plan.estimate, rows } } }
 }

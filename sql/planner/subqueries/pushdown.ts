@@ -8,19 +8,20 @@
  */
 
 import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
-import { asColumn, collationOf } from '../../plan/collation.ts'
+import { asColumn, collationOf, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { OrderKey, Query, Relation, SetOperation } from '../../plan/query.ts'
-import { raiseExpression, sameExpression, some } from '../../plan/walk.ts'
+import { raiseExpression, rewrite, sameExpression, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import {
   callsVolatile,
+  cannotFail,
   conjunction,
   conjuncts,
   isVolatile,
-  neverFails,
   relationsIn,
   relationsInQuery,
+  takesAllRows,
 } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { isRepeatable } from '../repeatable.ts'
@@ -29,6 +30,8 @@ export interface Pushed {
   readonly query: Query
   /** What could not go inside. */
   readonly rest: readonly Expression[]
+  /** Of these, what some branches of a UNION ALL have taken. */
+  readonly partly?: readonly Expression[]
 }
 
 /** `conditions` read relation `at` (this query) and levels further out only. */
@@ -45,16 +48,17 @@ export function pushConditions(level: Level, query: Query, at: number, condition
   // Below row locks too: rows that the condition leaves out are not locked.
   if (!level.shared.applies('push-conditions')) return { query, rest: conditions }
   const rest: Expression[] = []
+  const partly: Expression[] = []
   let current = query
   for (const e of conditions) {
-    const next =
-      isVolatile(level, e) || (isBarrier && mayTell(level, query, at, e))
-        ? undefined
-        : pushOne(level, current, at, raiseExpression(e, 1))
+    const mayEnter = !isVolatile(level, e) && !(isBarrier && mayTell(level, query, at, e))
+    const next = mayEnter ? pushOne(level, current, at, raiseExpression(e, 1)) : undefined
     if (next === undefined) rest.push(e)
-    else current = next
+    const sifted = next ?? (mayEnter ? pushIntoSome(level, current, at, raiseExpression(e, 1)) : current)
+    if (next === undefined && sifted !== current) partly.push(e)
+    current = sifted
   }
-  return { query: current, rest }
+  return { query: current, rest, partly }
 }
 
 /** Of the rows that a barrier hides: by an error or a function of its own, or of a column that the view computes. */
@@ -74,36 +78,40 @@ const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'const', 'param'
 
 /** Not what could fail or be noticed: it would be asked of rows that WHERE leaves out, and of groups that another part of HAVING does. */
 export function havingAsWhere(level: Level, query: Query): Query {
-  const { catalog, applies } = level.shared
+  const { applies } = level.shared
   if (query.having === undefined || query.groupingSets !== undefined || !applies('having-before-groups')) return query
-  const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
-  // A view's column may be computed.
-  const isKey = (e: Var): boolean =>
-    query.relations[e.relation]!.kind === 'table' &&
-    keys.some((key) => sameExpression(key, e)) &&
-    !isLooseRow(catalog, e) &&
-    hasByteEquality(catalog, collationOf(e))
-  const isEarly = (e: Expression): boolean =>
-    relationsIn(e).size > 0 &&
-    neverFails(catalog, e) &&
-    !isVolatile(level, e) &&
-    !some(e, (node) => node.kind === 'aggregate' || (node.kind === 'var' && node.level === 0 && !isKey(node)))
+  const isEarly = (e: Expression): boolean => relationsIn(e).size > 0 && mayPrecedeGroups(level, query, e)
   const parts = conjuncts(query.having)
   const early = parts.filter(isEarly)
   const having = conjunction(parts.filter((e) => !early.includes(e)))
   return early.length === 0 ? query : { ...query, where: early.reduce(conjoined, query.where), having }
 }
 
-/** The same rows in an order of its targets; undefined: it has another of its own, or an order would choose other rows. */
+/** Of a condition on groups. What it reads outside of aggregates is a key, or decided by one: the same for all rows of a group. */
+function mayPrecedeGroups({ shared: { catalog } }: Level, { relations }: Query, e: Expression): boolean {
+  // A view's column may be computed.
+  const isPlain = (column: Var): boolean =>
+    relations[column.relation]!.kind === 'table' &&
+    !isLooseRow(catalog, column) &&
+    hasByteEquality(catalog, collationOf(column))
+  return (
+    takesAllRows(catalog, e) &&
+    isRepeatable(catalog, e) &&
+    !some(e, (node) => node.kind === 'aggregate' || (node.kind === 'var' && node.level === 0 && !isPlain(node)))
+  )
+}
+
+/** The same rows in an order of its targets, and then in its own; undefined: an order would choose other rows. */
 export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefined {
   if (query.command !== 'select' || query.limit !== undefined || query.offset !== undefined) return undefined
   const isOwn = ({ target, descending, nullsFirst }: OrderKey, at: number): boolean => {
     const own = query.orderBy[at]
     return own?.target === target && own.descending === descending && own.nullsFirst === nullsFirst
   }
-  if (query.orderBy.length > 0) return keys.every(isOwn) ? query : undefined
+  if (query.orderBy.length > 0 && keys.every(isOwn)) return query
   if (query.distinct.kind === 'on' || query.hasSetReturning || query.windows.length > 0) return undefined
-  return { ...query, orderBy: keys }
+  const own = query.orderBy.filter(({ target }) => !keys.some((key) => key.target === target))
+  return { ...query, orderBy: [...keys, ...own] }
 }
 
 /** With NULL for the columns that are not among `used` (from 1), and that the subquery itself does not sort or group by. */
@@ -153,8 +161,10 @@ function pushOne(level: Level, query: Query, at: number, e: Expression): Query |
   if (used.some((each) => each === undefined || each.kind === 'subquery' || isVolatile(level, each) || hasSet(each)))
     return undefined
   const all = used as Expression[]
+  const inside = overTargets(query, at, e)
+  const isHarmless = cannotFail(level.shared.catalog, inside)
   const among = (keys: readonly Expression[]): boolean =>
-    all.every((each) => keys.some((key) => sameExpression(key, each)))
+    all.every((each) => keys.some((key) => sameExpression(key, each)) || (each.kind === 'const' && isHarmless))
   if (query.distinct.kind === 'on' && !among(query.distinct.targets.map((target) => query.targets[target]!.expression)))
     return undefined
   if (query.hasSetReturning && query.distinct.kind !== 'none') return undefined
@@ -162,11 +172,14 @@ function pushOne(level: Level, query: Query, at: number, e: Expression): Query |
   const grouped = query.hasAggregates || query.groupBy.length > 0 || query.groupingSets !== undefined
   if (grouped) {
     if (query.groupingSets !== undefined || query.groupBy.length === 0) return undefined
-    if (!among(query.groupBy.map((key) => query.targets[key.target]!.expression))) return undefined
+    const keys = query.groupBy.map((key) => query.targets[key.target]!.expression)
+    if (!among(keys) && (relationsIn(inside).size === 0 || !mayPrecedeGroups(level, query, inside))) return undefined
   }
-  const inside = replaceColumns(e, at, (column) => targets[column - 1]!.expression, 0) as Expression
   return { ...query, where: conjoined(query.where, inside) }
 }
+
+const overTargets = ({ targets }: Query, at: number, e: Expression): Expression =>
+  replaceColumns(e, at, (column) => targets[column - 1]!.expression, 0) as Expression
 
 const conjoined = (x: Expression | undefined, y: Expression): Expression =>
   x === undefined ? y : { kind: 'and', args: [x, y], type: OID.bool, typmod: -1 }
@@ -174,7 +187,7 @@ const conjoined = (x: Expression | undefined, y: Expression): Expression =>
 const hasSet = (e: Expression | undefined): boolean =>
   e !== undefined && some(e, (node) => node.kind === 'window' || (node.kind === 'call' && node.setReturning))
 
-/** Every branch of a UNION or INTERSECT gets the condition; one that cannot take it keeps the whole from having it. */
+/** Every branch of a UNION or INTERSECT gets the condition, or none does. */
 function pushIntoBranches(
   level: Level,
   query: Query,
@@ -190,16 +203,55 @@ function pushIntoBranches(
     const relation = relations[leaf]!
     if (relation.kind !== 'subquery') return undefined
     const inner = relation.query
-    if (inner.limit !== undefined || inner.offset !== undefined || inner.rowLocks.length > 0) return undefined
-    const isCollatedAlike = (column: number): boolean =>
-      collationOf(inner.targets[column - 1]!.expression) === collationOf(query.targets[column - 1]!.expression)
-    if (!columns.every(isCollatedAlike)) return undefined
+    if (!takesConditions(query, inner, columns)) return undefined
     // The leaf stands a level below the operation.
     const next = pushOne(level, inner, at, raiseOthers(e, at))
     if (next === undefined) return undefined
     relations[leaf] = { ...relation, query: next }
   }
   return { ...query, relations }
+}
+
+const takesConditions = (query: Query, branch: Query, columns: readonly number[]): boolean =>
+  branch.limit === undefined &&
+  branch.offset === undefined &&
+  branch.rowLocks.length === 0 &&
+  columns.every(
+    (column) =>
+      collationOf(branch.targets[column - 1]!.expression) === collationOf(query.targets[column - 1]!.expression),
+  )
+
+/** Into those branches of a UNION ALL where it cannot fail or be noticed, with their columns converted. It is still to be asked above. */
+function pushIntoSome(level: Level, query: Query, at: number, given: Expression): Query {
+  const { catalog } = level.shared
+  const columns = columnsOf(given, at)
+  if (query.setOperation === undefined || columns === undefined) return query
+  const relations = [...query.relations]
+  const converted = (e: Expression, casts: readonly Expression[] | undefined): Expression => {
+    const below = (node: Expression): Expression =>
+      node.kind === 'column'
+        ? { kind: 'var', level: 1, relation: at, column: node.index + 1, ...typedLike(node) }
+        : node
+    return replaceColumns(e, at, (column) => casts && rewrite(casts[column - 1]!, below), 0) as Expression
+  }
+  const visit = (tree: SetOperation, e: Expression): void => {
+    if (tree.kind !== 'leaf') {
+      if (tree.kind !== 'union' || !tree.all) return
+      visit(tree.left, converted(e, tree.leftCasts))
+      visit(tree.right, converted(e, tree.rightCasts))
+      return
+    }
+    const branch = relations[tree.relation]!
+    if (branch.kind !== 'subquery' || branch.query.setOperation !== undefined) return
+    if (!takesConditions(query, branch.query, columns) || !isRepeatable(catalog, branch.query)) return
+    const inside = overTargets(branch.query, at, e)
+    const isOfTables = [...relationsIn(inside)].every((each) => branch.query.relations[each]!.kind === 'table')
+    const isSafe = isOfTables && (relationsIn(inside).size > 0 ? takesAllRows : cannotFail)(catalog, inside)
+    const next = isSafe ? pushOne(level, branch.query, at, e) : undefined
+    if (next !== undefined) relations[tree.relation] = { ...branch, query: next }
+  }
+  visit(query.setOperation, raiseOthers(given, at))
+  return relations.every((each, i) => each === query.relations[i]) ? query : { ...query, relations }
 }
 
 /** False when the values of these columns change on their way up, or rows are told apart by more than their columns. */

@@ -7,12 +7,14 @@
  * So are computed values that a CASE of the select list reads, which may be there to keep them from failing.
  *
  *     SELECT CASE WHEN is_number THEN n END FROM t, LATERAL (SELECT value::int AS n) s
+ *
+ * And cheap ones that cannot fail: `LATERAL (SELECT lower(email) AS mail) m WHERE mail = $1` is served by an index on `lower(email)`.
  */
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
 import { forEachChild, nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { isVolatile, relationsIn } from '../conditions.ts'
+import { cannotFail, isVolatile, relationsIn, workOf } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
@@ -21,6 +23,8 @@ export function withoutSingleRows(level: Level, given: Query): Query {
   if (given.relations.length < 2 || !isPlain || !level.shared.applies('inline-single-rows')) return given
   return given.relations.reduce((query, _, at) => withoutRow(level, query, at) ?? query, given)
 }
+
+const COPIED_WORK_MAX = 3
 
 function withoutRow(level: Level, query: Query, at: number): Query | undefined {
   if (at === query.modify?.relation) return undefined
@@ -31,7 +35,14 @@ function withoutRow(level: Level, query: Query, at: number): Query | undefined {
     e.kind === 'call' && level.shared.catalog.function(e.function)?.body !== undefined
   const mayMove = (e: Expression): boolean =>
     e.type !== OID.record && !isVolatile(level, e) && !isLarge(e) && !some(e, isUsers)
-  if (!values.every(isConstant) && !(isGuarded(query, at) && values.every(mayMove))) return undefined
+  const isCheap = (e: Expression): boolean =>
+    relationsIn(e).size > 0 && workOf(e) <= COPIED_WORK_MAX && cannotFail(level.shared.catalog, e) && mayMove(e)
+  const onlyReads = query.command === 'select' && query.rowLocks.length === 0
+  if (
+    !values.every((e) => isConstant(e) || (onlyReads && isCheap(e))) &&
+    !(isGuarded(query, at) && values.every(mayMove))
+  )
+    return undefined
   const from = withoutItem(query.from, at)
   if (from === undefined) return undefined
   const relations = query.relations.with(at, emptied(query.relations[at]!))
@@ -93,6 +104,8 @@ function withoutItem(items: readonly FromItem[], at: number): FromItem[] | undef
   if (others.length < items.length) return others.some((item) => !is(item, NO_RELATION)) ? others : undefined
   for (const [i, item] of items.entries()) {
     if (item.kind === 'relation' || item.security === true) continue
+    if (item.type === 'left' && is(item.right, at) && item.on?.kind === 'const' && item.on.value === true)
+      return items.with(i, item.left)
     const sides = item.type === 'inner' ? [item.left, item.right] : item.type === 'left' ? [item.left] : []
     const rest = withoutItem(sides, at)
     if (rest === undefined) continue
