@@ -21,7 +21,7 @@ import { columnName } from '../select/column-name.ts'
 import { viewQuery } from '../select/select.ts'
 import { itself } from './rule-context.ts'
 import { baseColumn, hasInstead, isReplaced, rulesOf, withBaseColumns } from './updatable.ts'
-import { relationOf } from './view-options.ts'
+import { relationOf, withOwnersPolicies } from './view-options.ts'
 
 type Event = RuleRow['event']
 type Body = InsertStmt & UpdateStmt & { usingClause?: Node[] }
@@ -110,7 +110,7 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
     throw refuse("a change with the view's own defaults")
   if (base.rowSecurity !== undefined) throw refuse('a change under row-level security')
   if (body.whereClause !== undefined && 'CurrentOfExpr' in body.whereClause) throw refuse('WHERE CURRENT OF')
-  const source = viewQuery(b, view)
+  const source = withOwnersPolicies(view, viewQuery(b, view))
   const { at, relation } = baseOf(source)!
   const alias = body.relation!.alias?.aliasname ?? body.relation!.relname!
   const schema = body.relation!.alias === undefined ? b.catalog.namespace(view.namespace)?.name : undefined

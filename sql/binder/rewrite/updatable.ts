@@ -16,7 +16,15 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 import { guarded } from './guards.ts'
-import { isBarrier, readThrough, relationOf, unfenced, viewRole, wantInside } from './view-options.ts'
+import {
+  isBarrier,
+  readThrough,
+  relationOf,
+  unfenced,
+  viewRole,
+  wantInside,
+  withOwnersPolicies,
+} from './view-options.ts'
 
 const visible = (query: Query): readonly Target[] => query.targets.filter((target) => !target.junk)
 
@@ -167,7 +175,7 @@ function throughView(
   view: RelationRow,
   { checked, isGuarded }: { readonly checked: boolean; readonly isGuarded: boolean },
 ): Query {
-  const source = unfenced(view, target.query)
+  const source = withOwnersPolicies(view, unfenced(view, target.query))
   const command = query.command as keyof typeof CANNOT
   const why = notUpdatable(source) ?? noUpdatableColumn(source, command)
   const { verb, gerund, event } = CANNOT[command]
@@ -223,11 +231,7 @@ function throughView(
   return {
     ...body,
     relations: relations.map((relation, i): Relation => {
-      if (i === modify.relation) {
-        const role = viewRole(view)
-        const isTable = base.relation.kind === 'table' && role !== undefined
-        return { ...base.relation, ...own, ...(isTable ? { policiesOf: role } : {}) }
-      }
+      if (i === modify.relation) return { ...base.relation, ...own }
       if (i === excluded) return { ...relation, columns: base.relation.columns }
       return replaceVars(relation, moved)
     }),

@@ -46,6 +46,18 @@ const fenced = (view: RelationRow | undefined, query: Query): Query =>
 export const unfenced = (view: RelationRow, query: Query): Query =>
   view.view !== undefined && 'query' in view.view ? { ...query, offset: view.view.query.offset } : query
 
+/** For a change through the view, which takes its query apart: the tables stay under its owner's policies. Views in it have their own. */
+export function withOwnersPolicies(view: RelationRow, query: Query): Query {
+  const policiesOf = viewRole(view)
+  const visit = (tree: unknown): unknown => {
+    if (Array.isArray(tree)) return tree.map(visit)
+    if (typeof tree !== 'object' || tree === null || Object.getPrototypeOf(tree) !== Object.prototype) return tree
+    if (relationOf(tree) !== undefined) return 'viewOid' in tree ? tree : { ...tree, policiesOf }
+    return Object.fromEntries(Object.entries(tree).map(([name, value]) => [name, visit(value)]))
+  }
+  return policiesOf === undefined ? query : (visit(query) as Query)
+}
+
 const FIRST_USER_OID = 16384
 
 /**
