@@ -96,6 +96,15 @@ interface KindMaps {
 
 const NOTHING: readonly never[] = []
 
+/** One `set`. By its identity it also stands for all that the objects held after it. */
+export interface Change {
+  readonly kind: DescriptorKind
+  readonly oid: Oid
+  /** The descriptor was there before, and still is. */
+  readonly isReplacement: boolean
+}
+const CHANGES_KEPT = 64
+
 let versions = 1
 /** Each version of a catalog, committed or not, has a number of its own in the process; later ones are greater. */
 export const nextVersion = (): number => ++versions
@@ -104,6 +113,8 @@ export class Objects {
   #kinds: Record<DescriptorKind, KindMaps>
   #references: LayeredMap<Oid, readonly Reference[]>
   #secured = 0
+  /** The latest, with those of the objects that these were forked from. */
+  readonly #changes: Change[]
   #children: LayeredMap<Oid, readonly RelationRow[]>
   #ruled: LayeredMap<Oid, RelationRow>
   /** Kinds whose maps belong to this object alone. */
@@ -112,6 +123,7 @@ export class Objects {
   listener: ((question: Asked[0], subject?: Asked[1], key?: Asked[2]) => void) | undefined = undefined
 
   constructor(from?: Objects) {
+    this.#changes = from === undefined ? [] : [...from.#changes]
     if (from === undefined) {
       this.#kinds = Object.fromEntries(DESCRIPTOR_KINDS.map((kind) => [kind, emptyMaps()])) as Record<
         DescriptorKind,
@@ -156,6 +168,16 @@ export class Objects {
     return this.#kinds[kind].byOid.state()
   }
 
+  get lastChange(): Change | undefined {
+    return this.#changes.at(-1)
+  }
+
+  /** Undefined: it was too long ago, or of another fork; or a listener has to hear every question again. */
+  changesAfter(change: Change | undefined): readonly Change[] | undefined {
+    const at = change === undefined || this.listener !== undefined ? -1 : this.#changes.lastIndexOf(change)
+    return at < 0 ? undefined : this.#changes.slice(at + 1)
+  }
+
   count(kind: DescriptorKind): number {
     return this.#kinds[kind].byOid.size
   }
@@ -195,6 +217,8 @@ export class Objects {
     }
     const { byOid, byName } = this.#kinds[kind]
     const old = byOid.get(oid) as RowOf[K] | undefined
+    const isReplacement = old !== undefined && row !== undefined
+    if (this.#changes.push({ kind, oid, isReplacement }) > CHANGES_KEPT) this.#changes.shift()
     if (old !== undefined) {
       const name = NAME[kind](old)
       const rest = (byName.get(name) ?? NOTHING).filter((other) => other !== old)

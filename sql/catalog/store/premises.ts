@@ -4,11 +4,11 @@
  *
  *     named relation "2200 t" → [t]      get statistics 16384 → nothing      children 16384 → []
  *
- * Descriptors never change, so answers are compared by identity.
+ * Descriptors never change, so answers are compared by identity. Only what the latest changes may concern is asked again.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { DescriptorKind, RelationRow, TypeRow } from '../catalog.ts'
-import { type Asked, lookUp, type Objects, type Reference } from './objects.ts'
+import { type Asked, type Change, lookUp, type Objects, type Reference } from './objects.ts'
 
 const FIRST_USER_OID = 16384
 /** Caches stand for these without asking again, and they seldom change: all work rests on them. */
@@ -17,6 +17,10 @@ const ALWAYS: readonly DescriptorKind[] = ['extension', 'cast', 'search-configur
 export class Premises {
   readonly #questions: Asked[] = []
   readonly #answers: unknown[] = []
+  /** The descriptors that were asked for by oid, and the places of the other questions. */
+  readonly #oids = new Set<Oid>()
+  readonly #others: number[] = []
+  #heldAfter: Change | undefined
 
   /** Notes what `work` asks. The objects must not change meanwhile. */
   gather<T>(objects: Objects, work: () => T): T {
@@ -36,9 +40,12 @@ export class Premises {
       // The list grows on the way.
       for (const asked of this.#questions) {
         const answer = lookUp(objects, asked)
+        if (asked[0] === 'get') this.#oids.add(asked[2])
+        else this.#others.push(this.#answers.length)
         this.#answers.push(answer)
         if (answer !== undefined) askForParts(objects, asked, Array.isArray(answer) ? answer : [answer])
       }
+      this.#heldAfter = objects.lastChange
       return made
     } finally {
       objects.listener = outer
@@ -46,9 +53,21 @@ export class Premises {
   }
 
   holdIn(objects: Objects): boolean {
-    return this.#questions.every((asked, i) => isSame(asked, this.#answers[i], lookUp(objects, asked)))
+    const changes = objects.changesAfter(this.#heldAfter)
+    if (changes?.length === 0) return true
+    const isAnswered = (at: number): boolean =>
+      isSame(this.#questions[at]!, this.#answers[at], lookUp(objects, this.#questions[at]!))
+    const holds =
+      changes === undefined || changes.some(({ oid }) => this.#oids.has(oid))
+        ? this.#questions.every((_, at) => isAnswered(at))
+        : this.#others.every((at) => !mayConcern(changes, this.#questions[at]!) || isAnswered(at))
+    if (holds) this.#heldAfter = objects.lastChange
+    return holds
   }
 }
+
+const mayConcern = (changes: readonly Change[], asked: Asked): boolean =>
+  changes.some(({ kind }) => kind === (typeof asked[1] === 'string' ? asked[1] : 'relation'))
 
 /** A type's behaviour, a domain's rules and the order of partitions are cached, so their parts may not have been asked for. */
 function askForParts(objects: Objects, [question, kind]: Asked, rows: readonly unknown[]): void {

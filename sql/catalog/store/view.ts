@@ -417,6 +417,9 @@ export class CatalogView implements Catalog {
   ownState(kind: DescriptorKind): MapState<Oid> {
     return this.local.state(kind)
   }
+  get ownHistory(): Pick<Objects, 'lastChange' | 'changesAfter'> {
+    return this.local
+  }
   ownCount(kind: DescriptorKind): number {
     return this.local.count(kind)
   }

@@ -1,4 +1,5 @@
 /** What makes rows of one system table from descriptors: records by column name; a column left out is NULL. */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { quoteIdent } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
@@ -7,6 +8,7 @@ import { LargeDerived } from '../derived.ts'
 import { parseAclItem, printAclItem } from '../privileges/acl.ts'
 import type { RowOf } from '../store/objects.ts'
 import type { CatalogView } from '../store/view.ts'
+import { LazyIndex } from './lazy-index.ts'
 
 export type RowRecord = Readonly<Record<string, Value>>
 export interface NamedLookup {
@@ -32,23 +34,17 @@ export function* userRows<K extends DescriptorKind>(
     if (!view.isBuiltin(kind, row.oid)) yield row
 }
 
-const byName = new LargeDerived<DescriptorKind, Map<Value, Descriptor[]>>()
+const byName = new LargeDerived<DescriptorKind, LazyIndex<Descriptor>>()
 
 /** In any schema. */
 function named<K extends DescriptorKind>(view: CatalogView, kind: K, wanted: Value): readonly RowOf[K][] {
   const known = byName.under(view)
   let index = known.get(kind)
-  if (index === undefined) {
-    known.set(kind, (index = new Map()))
-    for (const row of view.ownAll(kind)) {
-      const { name } = row as { readonly name: string }
-      const same = index.get(name)
-      if (same === undefined) index.set(name, [row])
-      else same.push(row)
-    }
-  }
-  return (index.get(wanted) ?? []) as RowOf[K][]
+  if (index === undefined) known.set(kind, (index = new LazyIndex<Descriptor>([[...view.ownAll(kind)]], nameOf)))
+  return index.find(wanted) as RowOf[K][]
 }
+
+const nameOf = (row: Descriptor): string => (row as { readonly name: string }).name
 
 /** Columns that hold a descriptor's name: others are not even made into rows. */
 const NAME_COLUMNS = new Set(['relname', 'typname', 'proname', 'oprname', 'collname'])

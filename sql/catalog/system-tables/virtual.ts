@@ -2,10 +2,11 @@
  * Rows of the system catalogs: PostgreSQL's own from the data files, then one a descriptor. A built-in object that a
  * descriptor replaces (its privileges were changed) keeps its row with the owner and privileges of the descriptor.
  *
- * A lookup by one column reads only what can match: built-in rows through an index on that column, made on first use;
+ * A lookup by one column reads only what can match: built-in rows through an index on that column (lazy-index.ts);
  * descriptors by their oid or name where the column is one, else also through an index, of one version of the catalog.
  * A table that has been read whole is kept for that version too, and most of the costly ones for the next (kept-rows.ts).
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { quotesAll } from '../../types/text/quote.ts'
 import { ArrayValue, type Value } from '../../types/value.ts'
@@ -16,6 +17,7 @@ import { extensionOf, HOMED_TABLES } from '../extensions/extension-home.ts'
 import { allSystemGrants, type SystemGrants } from '../privileges/system-grants.ts'
 import type { CatalogView } from '../store/view.ts'
 import { keptRows } from './kept-rows.ts'
+import { LazyIndex } from './lazy-index.ts'
 import { DEPENDENCY_ROWS, DEPENDENT_KINDS } from './virtual-depend.ts'
 import { OBJECT_ROWS } from './virtual-objects.ts'
 import { attributeRows, RELATION_ROWS } from './virtual-relations.ts'
@@ -72,15 +74,15 @@ function builtinRows(name: string): readonly Row[] {
 const EXTRA_COLUMNS: Readonly<Record<string, number>> = { pg_proc: 1, pg_type: 1 }
 const visibleColumns = (name: string): number => dataTable(name).columns.length - (EXTRA_COLUMNS[name] ?? 0)
 
-const indexes = new Map<string, ReadonlyMap<Value, readonly Row[]>>()
+const indexes = new Map<string, LazyIndex<Row>>()
 function builtinLookup(name: string, { column, value }: VirtualLookup): readonly Row[] {
   const key = `${name} ${column}`
   let index = indexes.get(key)
   if (index === undefined) {
-    index = indexed(builtinRows(name), column)
+    index = indexed([builtinRows(name)], column)
     indexes.set(key, index)
   }
-  return index.get(value) ?? NO_ROWS
+  return index.find(value)
 }
 
 export function virtualRows(
@@ -125,7 +127,10 @@ function* rowsOf(view: CatalogView, target: RelationRow, lookup: VirtualLookup |
   const source = DESCRIPTOR_ROWS[name]
   if (source === undefined) return
   const columns = columnNames(target)
-  if (lookup === undefined) return yield* allRows(view, name, source, columns)
+  if (lookup === undefined) {
+    for (const run of runsOf(view, name, source, columns)) yield* run
+    return
+  }
   const column = columns[lookup.column - 1]!
   // A table's constraints have 0 for their type, and a domain's for their table.
   if (!isDirect(name, column) || (name === 'pg_constraint' && lookup.value === 0))
@@ -151,13 +156,16 @@ const BY_DESCRIPTOR: Readonly<Record<string, readonly (readonly [kind: Descripto
 /** Of more, the rows take too much memory to keep. */
 const KEPT_RELATIONS_MAX = 15_000
 
-function* allRows(view: CatalogView, name: string, source: RowSource, columns: readonly string[]): Iterable<Row> {
-  const parts = BY_DESCRIPTOR[name]
-  if (parts === undefined || view.ownCount('relation') > KEPT_RELATIONS_MAX)
-    return yield* madeRows(source(view, undefined), columns)
-  for (const [kind, column] of parts)
-    for (const run of keptRows(view, name, kind, (value) => madeRows(source(view, { column, value }), columns)))
-      yield* run
+function* runsOf(
+  view: CatalogView,
+  name: string,
+  source: RowSource,
+  columns: readonly string[],
+): Iterable<Iterable<Row>> {
+  const parts = view.ownCount('relation') > KEPT_RELATIONS_MAX ? undefined : BY_DESCRIPTOR[name]
+  if (parts === undefined) yield madeRows(source(view, undefined), columns)
+  for (const [kind, column] of parts ?? [])
+    yield* keptRows(view, name, kind, (value) => madeRows(source(view, { column, value }), columns))
 }
 
 const ATTRELID = 1
@@ -186,7 +194,7 @@ const wholeTables = new LargeDerived<string, readonly Row[]>()
 /** Of one table. */
 const KEPT_ROWS_MAX = 50_000
 /** Rows of descriptors by one column. */
-const userIndexes = new LargeDerived<string, ReadonlyMap<Value, readonly Row[]>>()
+const userIndexes = new LargeDerived<string, LazyIndex<Row>>()
 /** Rows hold printed expressions, so sessions with quote_all_identifiers have their own. */
 const keptAs = (name: string): string => (quotesAll() ? `"${name}"` : name)
 
@@ -200,21 +208,14 @@ function userLookup(
   const kept = userIndexes.under(view)
   const key = `${keptAs(name)} ${column}`
   let index = kept.get(key)
-  if (index === undefined) kept.set(key, (index = indexed(allRows(view, name, source, columns), column)))
-  return index.get(value) ?? NO_ROWS
+  if (index === undefined)
+    kept.set(key, (index = indexed(Array.from(runsOf(view, name, source, columns), listOf), column)))
+  return index.find(value)
 }
 const NO_ROWS: readonly Row[] = []
 
-function indexed(rows: Iterable<Row>, column: number): ReadonlyMap<Value, readonly Row[]> {
-  const made = new Map<Value, Row[]>()
-  for (const row of rows) {
-    const at = row[column - 1]!
-    const same = made.get(at)
-    if (same === undefined) made.set(at, [row])
-    else same.push(row)
-  }
-  return made
-}
+const listOf = (rows: Iterable<Row>): readonly Row[] => (Array.isArray(rows) ? rows : [...rows])
+const indexed = (runs: readonly (readonly Row[])[], column: number) => new LazyIndex(runs, (row) => row[column - 1]!)
 
 /** Rows a descriptor makes in a table, about. */
 const PER_DESCRIPTOR: Readonly<Record<string, readonly [kind: DescriptorKind, rows: number]>> = {
