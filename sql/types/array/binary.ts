@@ -51,6 +51,13 @@ export function sendItem(type: Type, value: Value, to: ByteWriter, context: Type
   to.buffer.writeInt32BE(to.length - at - 4, at)
 }
 
+/** Types from here on have other numbers in each server. */
+const FIRST_LOCAL_OID = 10_000
+
+/** Whether a binary form is known to be of another type than expected: it may have been written elsewhere. */
+export const isOtherType = (sent: number, expected: number): boolean =>
+  sent !== expected && sent < FIRST_LOCAL_OID && expected < FIRST_LOCAL_OID
+
 export function receiveArray(
   from: Buffer,
   start: number,
@@ -66,7 +73,7 @@ export function receiveArray(
   const flags = reader.int32()
   if (flags !== 0 && flags !== 1) throw sqlError('22P03', 'invalid array flags')
   const sent = oid(reader.uint32())
-  if (sent !== element.oid) {
+  if (isOtherType(sent, element.oid)) {
     const name = (of: typeof sent) => context.names?.typeName(of) ?? (of === element.oid ? element.name : '???')
     throw sqlError(
       '42804',

@@ -7,7 +7,7 @@
  *     row      n, null bitmap, values in their types' storage
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { BinaryReader, receiveItem, sendItem } from '../array/binary.ts'
+import { BinaryReader, isOtherType, receiveItem, sendItem } from '../array/binary.ts'
 import { readStored, type StoredReader, skipStored, writeStored } from '../array/stored.ts'
 import { sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
@@ -115,7 +115,7 @@ function receiveRecord(
   if (count !== columns.length) throw sqlError('42804', `wrong number of columns: ${count}, expected ${columns.length}`)
   const values = columns.map((column, i) => {
     const sent = reader.uint32()
-    if (sent !== column.type)
+    if (isOtherType(sent, column.type))
       throw sqlError(
         '42804',
         `binary data has type ${sent} (${context.names?.typeName(oid(sent)) ?? '???'}) instead of expected ` +
