@@ -13,7 +13,7 @@ import { popCount } from '../misc/bits.ts'
 import { comparedBy, comparisons } from '../misc/comparison.ts'
 import type { Type } from '../type.ts'
 import type { Int64 } from '../value.ts'
-import { charLength, utf8 } from './chars.ts'
+import { charLength, sliceChars, utf8 } from './chars.ts'
 import { decodeFrom, encodeTo, encodingName, encodingNumber, encodingOfNumber, isSingleByte } from './encodings.ts'
 import { findBytes } from './find.ts'
 import { joined, STRETCH, STRING_MAX, TEXT_MAX, tooLong } from './long.ts'
@@ -125,14 +125,14 @@ function escaped(bytes: Bytes, low: number, high: number): string {
   return out.latin1Slice()
 }
 
-/** A line end follows each 76 symbols, which are 57 bytes. */
+/** A line end follows each 57 bytes, which are 76 symbols; not a line that only padding has filled. */
 function encodeBase64(bytes: Bytes): string {
   const source = buffer(bytes)
   if (source.length < 57) return source.toString('base64')
   if ((source.length * 4) / 3 > TEXT_MAX) throw tooLong()
   const lines: string[] = []
   for (let at = 0; at < source.length; at += 57 * LINES) {
-    lines.push(source.toString('base64', at, at + 57 * LINES).replace(/.{76}/g, '$&\n'))
+    lines.push(source.toString('base64', at, at + 57 * LINES).replace(/[^=]{76}/g, '$&\n'))
     lookUp()
   }
   return whole(lines)
@@ -146,7 +146,9 @@ function decodeBase64(text: string): Bytes {
   let bits = 0
   let position = 0
   let ended = 0
-  for (const c of text) {
+  for (let at = 0; at < text.length; at++) {
+    if (at % STRETCH === STRETCH - 1) lookUp()
+    const c = text[at]!
     if (c === ' ' || c === '\t' || c === '\n' || c === '\r') continue
     let value = 0
     if (c === '=') {
@@ -156,8 +158,12 @@ function decodeBase64(text: string): Bytes {
         else throw sqlError('22023', 'unexpected "=" while decoding base64 sequence')
       }
     } else {
-      value = BASE64.indexOf(c)
-      if (value < 0) throw sqlError('22023', `invalid symbol "${c}" found while decoding base64 sequence`)
+      value = BASE64_VALUES[text.charCodeAt(at)] ?? -1
+      if (value < 0)
+        throw sqlError(
+          '22023',
+          `invalid symbol "${sliceChars(text.slice(at), 0, 1)}" found while decoding base64 sequence`,
+        )
     }
     bits = (bits << 6) | value
     if (++position === 4) {
@@ -176,6 +182,7 @@ function decodeBase64(text: string): Bytes {
   return out.slice(0, end)
 }
 const BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/'
+const BASE64_VALUES = Int8Array.from({ length: 128 }, (_, code) => BASE64.indexOf(String.fromCharCode(code)))
 
 interface Format {
   encode(bytes: Bytes): string
