@@ -167,7 +167,7 @@ export const CREATE_FUNCTIONS: FunctionTable = {
 
 const list = <T>(
   open: (call: CallInfo) => (...args: Value[]) => T,
-  close: (items: readonly T[], call: CallInfo) => Value,
+  close: (items: T[], call: CallInfo) => Value,
 ): AggregateBody<T[]> => ({
   strict: false,
   bind: (call) => {
@@ -182,6 +182,14 @@ const list = <T>(
     }
   },
 })
+
+/** Leaves them as one item: a window asks again after each row. */
+function closed(items: string[], open: string, close: string): string {
+  const text = joined(items, ', ', open, close)
+  items.length = 1
+  items[0] = text.slice(open.length, -close.length)
+  return text
+}
 
 const fieldName = (call: CallInfo): ((key: Value) => string) => {
   const make = keyMaker(call.argTypes[0]!, call.context)
@@ -199,11 +207,9 @@ export const JSON_AGGREGATES = {
       // The mark of a new line goes with the item; the first one loses it.
       return (value) => (lines && value !== null ? `\n ${write(value!)}` : write(value!))
     },
-    (items) => {
-      if (!items[0]!.startsWith('\n ')) return joined(items, ', ', '[', ']')
-      const parts = items.slice()
-      parts[0] = parts[0]!.slice(2)
-      return joined(parts, ', ', '[', ']')
+    (items, { argTypes, context }) => {
+      if (items[0]!.startsWith('\n ') && isStructured(argTypes[0]!, context)) items[0] = items[0]!.slice(2)
+      return closed(items, '[', ']')
     },
   ),
   'jsonb_agg(anyelement)': list<JsonNode>(
@@ -219,7 +225,7 @@ export const JSON_AGGREGATES = {
       const write = jsonWriter(call.argTypes[1]!, call.context)
       return (name, value) => `${quoteJson(key(name!))} : ${write(value!)}`
     },
-    (items) => joined(items, ', ', '{ ', ' }'),
+    (items) => closed(items, '{ ', ' }'),
   ),
   'jsonb_object_agg(any,any)': list<readonly [string, JsonNode]>(
     (call) => {

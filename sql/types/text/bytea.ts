@@ -360,7 +360,7 @@ export const BYTEA_FUNCTIONS: FunctionTable = {
 
 interface Joined {
   any: boolean
-  readonly parts: (string | Bytes)[]
+  parts: (string | Bytes)[]
 }
 
 /** string_agg: values with the delimiter each row gives before its value; the first row's delimiter is not used. */
@@ -376,7 +376,12 @@ function joining<T extends string | Bytes>(join: (parts: T[]) => T) {
         state.parts.push(value)
         return state
       },
-      final: (state: Joined) => (state.any ? join(state.parts as T[]) : null),
+      final(state: Joined) {
+        if (!state.any) return null
+        // A window asks again after each row.
+        state.parts = [join(state.parts as T[])]
+        return state.parts[0]!
+      },
     }),
   }
 }
