@@ -41,9 +41,8 @@ export class Alphabet {
   /** Of each color: whether each set holds it; and its kind. */
   readonly members: boolean[][] = []
   readonly kinds: number[] = []
-  /** Of each look: which lookarounds hold. */
-  readonly holding: (readonly boolean[])[] = []
-  readonly #byHolding = new Map<string, number>()
+  /** Of each look: which lookarounds hold, and the looks with one more. In the first, none does. */
+  readonly looks: { readonly holding: readonly number[]; readonly further: number[] }[] = [{ holding: [], further: [] }]
   /** Whether borders are asked for; else all kinds are one. */
   hasBorders = false
   /** Places of all automata. */
@@ -55,12 +54,10 @@ export class Alphabet {
     return index
   }
 
-  /** Which lookarounds hold, as one number. */
-  look(holding: readonly boolean[]): number {
-    const key = holding.map(Number).join('')
-    let look = this.#byHolding.get(key)
-    if (look === undefined) this.#byHolding.set(key, (look = this.holding.push(holding) - 1))
-    return look
+  /** The look in which this lookaround holds too. They are added in their order. */
+  lookWith(look: number, index: number): number {
+    const { holding, further } = this.looks[look]!
+    return (further[index] ??= this.looks.push({ holding: [...holding, index], further: [] }) - 1)
   }
 
   color(point: number): number {
@@ -105,7 +102,7 @@ export class Alphabet {
 export interface Subject {
   readonly length: number
   readonly colors: Int16Array
-  /** For each place, which lookarounds hold there, as `Alphabet.look` has it; undefined when the pattern has none. */
+  /** For each place, which lookarounds hold there, as `Alphabet.looks` has it; undefined when the pattern has none. */
   readonly looks: Int32Array | undefined
   readonly work: Work
 }
@@ -136,6 +133,8 @@ interface State {
   readonly places: readonly number[]
   /** What the character was. */
   readonly kind: number
+  /** By look: whether a match ends here if the text does. */
+  ends: boolean[] | undefined
 }
 
 const DEAD = 0
@@ -150,6 +149,8 @@ export class Automaton {
   readonly #places: Place[] = []
   readonly #start: number
   #states: State[] = []
+  /** The first state, by what stands before it. */
+  #starts: number[] = []
   #byKey = new Map<string, number>()
   #table = new Int32Array(0)
   /** How many colors fit in a row, and how many rows a state has: one for each look. */
@@ -216,7 +217,7 @@ export class Automaton {
       state = step >> 1
       if (state === DEAD) return false
     }
-    return this.#endsIn(state, EDGE, 0)
+    return this.#endsIn(state, 0)
   }
 
   /** Reads from a place to another and tells where a match ends; stops when `ended` says so. */
@@ -231,7 +232,7 @@ export class Automaton {
       if ((at & LOOK_MASK) === LOOK_MASK) state = this.#looked(state)
       const look = looks === undefined ? 0 : looks[at]!
       if (unit < 0 || unit >= length) {
-        if (this.#endsIn(state, EDGE, look)) ended(at)
+        if (this.#endsIn(state, look)) ended(at)
         break
       }
       const color = colors[unit]!
@@ -296,9 +297,10 @@ export class Automaton {
     return this.#states[state]?.places === places ? state : this.#state(places, kind)
   }
 
-  #endsIn(state: number, next: number, look: number): boolean {
-    const { places, kind } = this.#states[state]!
-    return this.#reach(places, kind, next, look, () => {})
+  #endsIn(state: number, look: number): boolean {
+    const last = this.#states[state]!
+    last.ends ??= []
+    return (last.ends[look] ??= this.#reach(last.places, last.kind, EDGE, look, () => {}))
   }
 
   /** Follows all ways that take no character; tells whether the end is reached. */
@@ -332,7 +334,7 @@ export class Automaton {
           if (this.#backwards ? holds(place.at, after, before) : holds(place.at, before, after)) stack.push(place.next)
           break
         case 'look':
-          if (this.#alphabet.holding[look]![place.index] !== place.negative) stack.push(place.next)
+          if (this.#alphabet.looks[look]!.holding.includes(place.index) !== place.negative) stack.push(place.next)
           break
       }
     }
@@ -340,7 +342,9 @@ export class Automaton {
   }
 
   #startState(before: number): number {
-    return this.#state([this.#start], before)
+    // Finding it may replace the list.
+    const state = this.#starts[before] ?? this.#state([this.#start], before)
+    return (this.#starts[before] = state)
   }
 
   #state(reached: readonly number[], kind: number): number {
@@ -351,14 +355,15 @@ export class Automaton {
     if (known !== undefined) return known
     const size = this.#width * this.#looks
     if ((this.#states.length + 1) * size > CELLS_MAX && this.#states.length > 16) this.#forget()
-    const state = this.#states.push({ places, kind }) - 1
+    const state = this.#states.push({ places, kind, ends: undefined }) - 1
     this.#byKey.set(key, state)
     this.#grow()
     return state
   }
 
   #forget(): void {
-    this.#states = [{ places: [], kind: EDGE }]
+    this.#states = [{ places: [], kind: EDGE, ends: undefined }]
+    this.#starts = []
     this.#byKey = new Map()
     this.#table = new Int32Array(0)
     this.#grow()

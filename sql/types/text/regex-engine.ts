@@ -73,15 +73,12 @@ export class Engine {
     const colors = this.#alphabet.colors(s)
     const { length } = s
     if (this.#looks.length === 0) return { length, colors, looks: undefined, work }
-    const holding = Array.from({ length: length + 1 }, () => new Array<boolean>(this.#looks.length).fill(false))
     const looks = new Int32Array(length + 1)
     const subject = { length, colors, looks, work }
     for (const [index, { behind, automaton }] of this.#looks.entries()) {
-      for (let at = 0; at <= length; at++) looks[at] = this.#alphabet.look([...holding[at]!])
       const ends = behind ? automaton.ends(subject, 0, length) : automaton.ends(subject, length, 0)
-      for (const at of ends) holding[at]![index] = true
+      for (const at of ends) looks[at] = this.#alphabet.lookWith(looks[at]!, index)
     }
-    for (let at = 0; at <= length; at++) looks[at] = this.#alphabet.look(holding[at]!)
     return subject
   }
 }
