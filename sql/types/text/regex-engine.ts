@@ -89,6 +89,9 @@ function kept<K, V>(map: Map<K, V>, key: K, make: () => V): V {
   return value
 }
 
+/** After so many divisions that failed, as many steps are spent on finding better ends to try. */
+const FAILURES_MAX = 64
+
 /** All matches of one text, from left to right. */
 export class Search {
   readonly #engine: Engine
@@ -97,6 +100,7 @@ export class Search {
   readonly #spans: number[]
   /** Where matches begin, the last first; those that lie behind are taken off. */
   #begins: number[] | undefined
+  #failures = 0
 
   constructor(engine: Engine, s: string) {
     this.#engine = engine
@@ -118,12 +122,50 @@ export class Search {
         if (end !== undefined) return this.#match(begin, end)
         continue
       }
-      const ends = automaton.ends(this.#subject, begin, this.#s.length)
-      for (const end of prefersShortest ? ends : ends.reverse()) {
-        const match = this.#match(begin, end)
-        if (match !== undefined) return match
-      }
+      const match = this.#withReferences(begin, automaton, prefersShortest)
+      if (match !== undefined) return match
     }
+    return undefined
+  }
+
+  #withReferences(begin: number, automaton: Automaton, prefersShortest: boolean): Match | undefined {
+    let likely = this.#likelyEnds(begin)
+    const isChecked = likely === undefined
+    const ends = likely ? [...likely].sort((a, b) => a - b) : automaton.ends(this.#subject, begin, this.#s.length)
+    for (const end of prefersShortest ? ends : ends.reverse()) {
+      if (likely?.has(end) === false || (!isChecked && automaton.lastEnd(this.#subject, begin, end) !== end)) continue
+      const match = this.#match(begin, end)
+      if (match !== undefined) return match
+      this.#failures++
+      likely ??= this.#likelyEnds(begin)
+    }
+    return undefined
+  }
+
+  /**
+   * To an automaton `(.)\1+` is `..+`, which ends anywhere. Going through the parts with their groups' texts leaves far fewer ends,
+   * those of all matches among them. Undefined: it does not pay yet, or there are too many ways.
+   */
+  #likelyEnds(begin: number): ReadonlySet<number> | undefined {
+    if (this.#failures < FAILURES_MAX) return undefined
+    const spans = this.#spans.fill(-1)
+    const found = new Set<number>()
+    let steps = 0
+    const follow = (part: Part, from: number, next: (end: number) => void): void => {
+      const ended = (end: number): void => {
+        if (part.group > 0) spans.splice(2 * part.group, 2, from, end)
+        next(end)
+        if (part.group > 0) spans.splice(2 * part.group, 2, -1, -1)
+      }
+      const kind = (part.traits & (GROUPS | REFERENCES)) === 0 ? 'plain' : part.kind
+      if (kind === 'concat') follow(part.children[0]!, from, (end) => follow(part.children[1]!, end, ended))
+      else if (kind === 'group' || kind === 'choice') for (const child of part.children) follow(child, from, ended)
+      else if (++steps <= FAILURES_MAX)
+        for (const end of this.#endsOf(part, from, this.#s.length)) if (steps <= FAILURES_MAX) ended(end)
+    }
+    follow(this.#engine.parsed.root, begin, (end) => found.add(end))
+    if (steps <= FAILURES_MAX) return found
+    this.#failures = 0
     return undefined
   }
 
