@@ -32,7 +32,9 @@ describe('text', () => {
   })
   test('length and slices count code points', () => {
     fc.assert(
-      fc.property(text, fc.nat(9), fc.nat(9), (s, from, count) => {
+      fc.property(text, fc.nat(9), fc.nat(9), fc.nat(80), (head, from, count, more) => {
+        const s = head + '😀'.repeat(more)
+        expect(sliceChars(s, from, Infinity)).toBe([...s].slice(from).join(''))
         expect(charLength(s)).toBe([...s].length)
         expect(sliceChars(s, from, from + count)).toBe([...s].slice(from, from + count).join(''))
       }),

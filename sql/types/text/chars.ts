@@ -28,6 +28,9 @@ export function compareText(a: string, b: string): number {
   return a.length - b.length
 }
 
+/** The units of the character that this unit is, or is a half of. */
+export const widthAt = (s: string, at: number): number => ((s.charCodeAt(at) & 0xf800) === 0xd800 ? 2 : 1)
+
 /** Length in code points. */
 export function charLength(s: string): number {
   if (!SURROGATE.test(s)) return s.length
@@ -36,9 +39,16 @@ export function charLength(s: string): number {
   return s.length - pairs
 }
 
+/** Searching so many units costs less than cutting them off. */
+const FEW_UNITS = 64
+
+/** False: the first `count` units are as many characters. The rest of a long text is not read. */
+const mayHavePairs = (s: string, count: number): boolean =>
+  SURROGATE.test(s.length - count > FEW_UNITS ? s.slice(0, count) : s)
+
 /** The UTF-16 offset of the code point with index `count`, at most the length. */
 export function unitOffset(s: string, count: number): number {
-  if (!SURROGATE.test(s)) return Math.min(count, s.length)
+  if (count >= s.length || !mayHavePairs(s, count)) return Math.min(count, s.length)
   let at = 0
   for (let i = 0; i < count && at < s.length; i++) at += (s.charCodeAt(at) & 0xfc00) === 0xd800 ? 2 : 1
   return at
@@ -53,7 +63,7 @@ export const apart = (part: string, whole: string): string =>
 
 /** Code points [from, to) counted from 0. */
 export function sliceChars(s: string, from: number, to: number): string {
-  if (!SURROGATE.test(s)) return apart(s.slice(from, to), s)
+  if (!mayHavePairs(s, to < s.length ? to : from)) return apart(s.slice(from, to), s)
   const start = unitOffset(s, from)
   const rest = s.slice(start)
   return apart(rest.slice(0, unitOffset(rest, to - from)), s)

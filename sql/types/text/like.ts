@@ -8,13 +8,13 @@ import { lookUp } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
-import { hasSurrogate } from './chars.ts'
+import { widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { type Sought, storedLike } from './stored-like.ts'
 
 type Matcher = (s: string) => boolean
 
-/** One place of a run: a character, or undefined for `_`. */
+/** One place of a run: a UTF-16 unit, or undefined for `_`. */
 type Run = readonly (string | undefined)[]
 
 const CACHE_MAX = 512
@@ -46,14 +46,13 @@ export function remember<T>(compile: (key: string) => T): (key: string) => T {
  */
 function runsOf(pattern: string): Run[] | undefined {
   const runs: (string | undefined)[][] = [[]]
-  const points = hasSurrogate(pattern) ? [...pattern] : pattern.split('')
-  for (let i = 0; i < points.length; i++) {
-    const c = points[i]!
+  for (let i = 0; i < pattern.length; i++) {
+    const c = pattern[i]!
     if (c === '%') runs.push([])
     else if (c === '_') runs.at(-1)!.push(undefined)
     else if (c === '\\') {
-      if (++i === points.length) return undefined
-      runs.at(-1)!.push(points[i])
+      if (++i === pattern.length) return undefined
+      runs.at(-1)!.push(pattern[i])
     } else runs.at(-1)!.push(c)
   }
   return runs
@@ -61,9 +60,15 @@ function runsOf(pattern: string): Run[] | undefined {
 
 const literal = (run: Run): string | undefined => (run.includes(undefined) ? undefined : run.join(''))
 
-function matchesAt(run: Run, s: ArrayLike<string>, at: number): boolean {
-  for (let i = 0; i < run.length; i++) if (run[i] !== undefined && run[i] !== s[at + i]) return false
-  return true
+/** Where the run ends if it matches from there on; else -1. */
+function endOf(run: Run, s: string, from: number): number {
+  let at = from
+  for (let i = 0; i < run.length; i++) {
+    if (at >= s.length) return -1
+    if (run[i] === undefined) at += widthAt(s, at)
+    else if (run[i] !== s[at++]) return -1
+  }
+  return at
 }
 
 function general(runs: readonly Run[]): Matcher {
@@ -71,23 +76,28 @@ function general(runs: readonly Run[]): Matcher {
   const last = runs.at(-1)!
   const middle = runs.slice(1, -1).filter((run) => run.length > 0)
   const least = runs.reduce((sum, run) => sum + run.length, 0)
-  return (text) => {
-    const s: ArrayLike<string> = hasSurrogate(text) ? [...text] : text
+  return (s) => {
     if (s.length < least) return false
-    if (runs.length === 1) return s.length === least && matchesAt(first, s, 0)
-    if (!matchesAt(first, s, 0) || !matchesAt(last, s, s.length - last.length)) return false
-    let at = first.length
+    let at = endOf(first, s, 0)
+    if (at < 0 || runs.length === 1) return at === s.length
+    let end = s.length
+    for (let i = last.length - 1; i >= 0; i--) {
+      if (last[i] === undefined) end -= widthAt(s, end - 1)
+      else if (last[i] !== s[--end]) return false
+    }
+    if (end < at) return false
     let compared = 0
-    const end = s.length - last.length
     for (const run of middle) {
-      for (; at + run.length <= end && !matchesAt(run, s, at); at++) {
+      let after = -1
+      for (; after < 0 && at + run.length <= end; at += widthAt(s, at)) {
+        after = endOf(run, s, at)
         compared += run.length
         if (compared < COMPARED_MAX) continue
         compared = 0
         lookUp()
       }
-      if (at + run.length > end) return false
-      at += run.length
+      if (after < 0 || after > end) return false
+      at = after
     }
     return true
   }

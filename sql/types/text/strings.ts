@@ -9,7 +9,7 @@ import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { initcap, lower, upper } from './case.ts'
-import { apart, charIndex, charLength, hasSurrogate, sliceChars } from './chars.ts'
+import { apart, charIndex, charLength, hasSurrogate, sliceChars, widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
@@ -34,7 +34,7 @@ function overlay(s: string, part: string, start: number, length: number): string
 
 function position(s: string, part: string): number {
   const at = findText(s, part)
-  return at < 0 ? 0 : hasSurrogate(s) ? charIndex(s, at) + 1 : at + 1
+  return at < 0 ? 0 : charIndex(s, at) + 1
 }
 
 function pad(s: string, length: number, fill: string, left: boolean): string {
@@ -79,19 +79,11 @@ function replace(s: string, from: string, to: string): string {
 /** Cuts characters of a set from either end. */
 function trimSet(s: string, characters: string, left: boolean, right: boolean): string {
   const all = new Set(characters)
-  if (!hasSurrogate(s)) {
-    let from = 0
-    let to = s.length
-    if (left) while (from < to && all.has(s[from]!)) from++
-    if (right) while (to > from && all.has(s[to - 1]!)) to--
-    return s.slice(from, to)
-  }
-  const points = [...s]
   let from = 0
-  let to = points.length
-  if (left) while (from < to && all.has(points[from]!)) from++
-  if (right) while (to > from && all.has(points[to - 1]!)) to--
-  return points.slice(from, to).join('')
+  let to = s.length
+  if (left) while (from < to && all.has(s.slice(from, from + widthAt(s, from)))) from += widthAt(s, from)
+  if (right) while (to > from && all.has(s.slice(to - widthAt(s, to - 1), to))) to -= widthAt(s, to - 1)
+  return s.slice(from, to)
 }
 
 function translate(s: string, from: string, to: string): string {
