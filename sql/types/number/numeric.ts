@@ -48,7 +48,8 @@ export function unitsAt({ units, scale, special }: Numeric, to: number): number 
 /** The nearest double, where one division finds it; else NaN. */
 export const quickDouble = (a: Numeric): number => unitsAt(a, a.scale) / (SMALL_POWERS[a.scale] ?? Number.NaN)
 
-const HUGE = 10n ** 1000n
+/** Less than the format holds. Below it digits are not counted, which costs far more than a sum or a product. */
+const HUGE = 1n << BigInt(Math.floor(INTEGER_DIGITS_MAX * Math.log2(10)))
 const MINUS_HUGE = -HUGE
 
 export const abs = (n: bigint): bigint => (n < 0n ? -n : n)
