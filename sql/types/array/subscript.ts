@@ -67,7 +67,9 @@ export function slice(array: ArrayValue, bounds: readonly SliceBound[]): ArrayVa
     lengths.push(upper - lower + 1)
   }
   const elements: Value[] = []
-  for (const offset of boxOffsets(array, from, lengths)) elements.push(elementAt(array, offset))
+  const width = lengths.at(-1)!
+  for (const first of boxOffsets(array, from, lengths.with(-1, 1)))
+    for (let i = 0; i < width; i++) elements.push(elementAt(array, first + i))
   return new ArrayValue(
     elements,
     lengths,

@@ -156,7 +156,9 @@ function checkIndex(b: BitString, at: number): void {
 function setBit(b: BitString, at: number, bit: number): BitString {
   checkIndex(b, at)
   if (bit !== 0 && bit !== 1) throw sqlError('22023', 'new bit must be 0 or 1')
-  return build(b.length, (i) => (i === at ? bit : bitAt(b, i)))
+  const bytes = new Uint8Array(b.bytes)
+  if (bitAt(b, at) !== bit) bytes[at >> 3]! ^= 0x80 >> (at & 7)
+  return new BitString(bytes, b.length)
 }
 
 /** The last `length` bits of an integer, its sign extended to the left. */
