@@ -68,6 +68,7 @@ export class Zone {
   readonly #first: Segment
   readonly #years: (Segment[] | undefined)[] = []
   #last: Segment
+  #fixed: number | undefined
 
   constructor(name: string, source: Source) {
     this.name = name
@@ -162,6 +163,10 @@ export class Zone {
 
   /** The offset when it has been the same always. */
   fixedOffset(): number | undefined {
+    return (this.#fixed ??= this.#findFixed())
+  }
+
+  #findFixed(): number | undefined {
     const offset = this.#source.offsetAt(FIRST_SECOND)
     for (let year = 1850; year <= 2040; year++) {
       for (const month of [1, 4, 7, 10]) {
