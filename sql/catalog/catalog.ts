@@ -726,6 +726,8 @@ export interface CollationRow {
   readonly locale?: string
   /** Only equal bytes are equal; so when absent. */
   readonly isDeterministic?: boolean
+  /** Nondeterministic ones from earlier releases lack it: see `CollationLocale.isReadAsBefore`. */
+  readonly isReadAsByIcu?: true
 }
 
 export interface RoleRow {

@@ -1,4 +1,5 @@
 /** Orders as PostgreSQL 15 gives them: ICU's, and the GNU C library's, which counts signs and blanks last. */
+import { execFileSync } from 'node:child_process'
 import { expect, test } from 'vitest'
 import { type CollationLocale, collatorFor } from '../../sql/types/text/collator.ts'
 
@@ -23,4 +24,19 @@ test.each([
   ['i', 'en@colNumeric=yes;colCaseFirst=upper', 'a1|A9|a9|a10'],
 ] as const)('%s %s', (provider, name, words) => {
   expect(sorted(provider, name, words)).toBe(words)
+})
+
+test('the root order is not that of the machine’s language', () => {
+  const script = `import { collatorFor } from '${new URL('../../sql/types/text/collator.ts', import.meta.url)}'
+    console.log(['z', 'ä'].sort(collatorFor({ provider: 'i', name: 'und', isDeterministic: true }).compare).join())`
+  const env = { ...process.env, LC_ALL: 'sv_SE.UTF-8' }
+  expect(String(execFileSync(process.execPath, ['--import=tsx', '--input-type=module', '-e', script], { env }))).toBe(
+    'ä,z\n',
+  )
+})
+
+test('a collation of an earlier release keeps the spellings that its indexes hold', () => {
+  const locale = { provider: 'i', name: 'en-u-kc-ks-level1', isDeterministic: false } as const
+  expect(collatorFor({ ...locale, isReadAsBefore: true }).fold('José')).toBe('jose')
+  expect(collatorFor(locale).fold('José')).toBe('Jose')
 })

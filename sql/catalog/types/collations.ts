@@ -196,7 +196,13 @@ export function collatorOf(catalog: Catalog, collation: Oid | undefined): Collat
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for collation ${collation}`)
   const { provider, locale, isDeterministic = true } = row
   if (provider !== 'i' && isByteOrder(locale ?? row.name)) return undefined
-  return collatorFor({ provider: provider === 'i' ? 'i' : 'c', name: locale ?? row.name, isDeterministic })
+  const isReadAsBefore = !isDeterministic && row.isReadAsByIcu !== true
+  return collatorFor({
+    provider: provider === 'i' ? 'i' : 'c',
+    name: locale ?? row.name,
+    isDeterministic,
+    isReadAsBefore,
+  })
 }
 
 /** The collation of an index on this column or expression when none is written. */

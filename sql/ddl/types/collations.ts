@@ -50,6 +50,7 @@ export async function createCollation(ddl: Ddl, node: DefineStmt): Promise<void>
     namespace: namespace.oid,
     owner: roleOf(ddl),
     ...made,
+    ...(made.isDeterministic === false ? { isReadAsByIcu: true } : {}),
   })
 }
 

@@ -19,6 +19,11 @@ export interface CollationLocale {
   readonly provider: 'i' | 'c'
   readonly name: string
   readonly isDeterministic: boolean
+  /**
+   * Stored spellings depend on how earlier releases read the name: `und` as the machine's language, and of `ks` and `kc`
+   * only the last.
+   */
+  readonly isReadAsBefore?: boolean
 }
 
 export interface Collator {
@@ -70,7 +75,7 @@ interface Tag {
 }
 
 /** The language of a locale's name, and its settings as Intl.Collator takes them. Throws 0A000 for those it cannot do. */
-function readTag(name: string): Tag {
+function readTag(name: string, isReadAsBefore: boolean): Tag {
   const [base = '', old = ''] = name.split('@')
   const [language = '', extension = ''] = base.replaceAll('_', '-').split(/-u-/i)
   const keys = new Map<string, string>()
@@ -95,6 +100,9 @@ function readTag(name: string): Tag {
     else if (!(each === 'kk' || (each === 'kc' && value === 'false')))
       throw notSupported(`the setting ${each}-${value} of a collation's locale`)
   }
+  // Case counts beside what the strength tells apart.
+  if (keys.get('kc') === 'true' && !isReadAsBefore)
+    options.sensitivity = keys.get('ks') === 'level1' ? 'case' : 'variant'
   const tag = isLanguage(language) ? language : 'und' // so does ICU with one that it does not know
   return { language: kept.length === 0 ? tag : `${tag}-u-${kept.join('-')}`, options }
 }
@@ -111,16 +119,22 @@ function isLanguage(tag: string): boolean {
 const known = new Map<string, Collator>()
 
 /** Throws 0A000 for a locale's settings that it cannot do. */
-export function collatorFor({ provider, name, isDeterministic }: CollationLocale): Collator {
-  const key = `${provider}${isDeterministic ? 1 : 0}${name}`
+export function collatorFor(locale: CollationLocale): Collator {
+  const key = `${locale.provider}${locale.isDeterministic ? 1 : 0}${locale.isReadAsBefore ? 1 : 0}${locale.name}`
   let collator = known.get(key)
-  if (collator === undefined) known.set(key, (collator = makeCollator(provider, name, isDeterministic)))
+  if (collator === undefined) known.set(key, (collator = makeCollator(locale)))
   return collator
 }
 
-function makeCollator(provider: 'i' | 'c', name: string, isDeterministic: boolean): Collator {
-  const { language, options } = readTag(provider === 'c' ? name.replace(/\.[^@]*/, '') : name)
-  const order = provider === 'c' ? systemOrder(language, options) : new Intl.Collator(language, options).compare
+/** Intl takes the machine's language for `und` and those it has no rules for. English has ICU's root order. */
+const orRoot = (language: string): string[] => [language, 'en']
+
+function makeCollator({ provider, name, isDeterministic, isReadAsBefore = false }: CollationLocale): Collator {
+  const { language, options } = readTag(provider === 'c' ? name.replace(/\.[^@]*/, '') : name, isReadAsBefore)
+  const order =
+    provider === 'c'
+      ? systemOrder(language, options)
+      : new Intl.Collator(isReadAsBefore ? language : orRoot(language), options).compare
   const compare = (a: string, b: string): number =>
     a === b ? 0 : order(a, b) || (isDeterministic ? compareText(a, b) : 0)
   let fold: ((s: string) => string) | undefined
@@ -144,7 +158,7 @@ const EVERY_SIGN = /[\p{P}\p{Sm}\p{Sk}\p{So}]/gu
  */
 function systemOrder(language: string, options: Intl.CollatorOptions): (a: string, b: string) => number {
   const { compare } = new Intl.Collator(
-    language,
+    orRoot(language),
     /^(tr|az)\b/.test(language) ? { ...options, caseFirst: 'upper' } : options,
   )
   const ignored = /^es\b/.test(language) ? EVERY_SIGN : EVERY_IGNORED
