@@ -118,6 +118,15 @@ export const cannotFail = (catalog: Catalog, e: Expression): boolean => !some(e,
 export const takesAllRows = (catalog: Catalog, e: Expression): boolean =>
   !some(e, (node) => !isTotal(catalog, node) && relationsIn(node).size > 0)
 
+/** `id IN (SELECT …)` and the like, whose rows are hashed once: as cheap and as safe for any row as a comparison. */
+export const isHashedTest = (catalog: Catalog, e: Expression): boolean =>
+  !runsForEachRow(e) &&
+  !some(e, (node) =>
+    node.kind === 'subquery' && node.link.kind === 'any'
+      ? node.link.opName !== '=' || !node.link.functions.every((each) => takesAllValues(catalog.function(each)))
+      : !isTotal(catalog, node),
+  )
+
 const PLAIN: ReadonlySet<Expression['kind']> = new Set([...SILENT, 'const', 'param', 'sql-value', 'coalesce'])
 const PRINTED: ReadonlySet<number> = new Set([OID.int2, OID.int4, OID.int8, OID.uuid])
 

@@ -7,13 +7,15 @@
  *
  * The parts of an AND are asked in different places. So none is made where one part may keep another from failing.
  */
+
 import type { Catalog } from '../catalog/catalog.ts'
 import { normalized } from '../catalog/implies.ts'
 import type { Expression } from '../plan/expression.ts'
-import { sameExpression } from '../plan/walk.ts'
+import { sameExpression, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
-import { cannotFail, conjunction, conjuncts, isByValue } from './conditions.ts'
+import { cannotFail, conjunction, conjuncts, isByValue, relationsIn } from './conditions.ts'
 import type { Shared } from './level.ts'
+import { isRepeatable } from './repeatable.ts'
 
 /** A longer OR is a list, which is searched as it is written (long-or.ts). */
 const ALTERNATIVES_MAX = 32
@@ -28,10 +30,7 @@ export function plainCondition({ catalog, fold, applies }: Shared, given: Expres
       .map(visit)
       .flatMap((arg) => (arg.kind === 'const' && arg.value === null ? [] : arg.kind === 'or' ? arg.args : arg))
     if (args.length < 2) return args[0] ?? e
-    const whole = { ...e, args }
-    if (!applies('conditions-from-or') || !mayBeSplit(catalog, whole)) return whole
-    const { common, arms } = factored(args)
-    return conjunction(arms.length === 0 ? common : [...common, disjunction(arms)])!
+    return applies('conditions-from-or') ? withCommonFirst(catalog, { ...e, args }) : { ...e, args }
   }
   return visit(fold(given))
 }
@@ -40,15 +39,26 @@ export function plainCondition({ catalog, fold, applies }: Shared, given: Expres
 export const plainConjuncts = (shared: Shared, e: Expression | undefined): Expression[] =>
   conjuncts(e && plainCondition(shared, e)).filter((part) => part.kind !== 'const' || part.value !== true)
 
-const mayBeSplit = (catalog: Catalog, e: Extract<Expression, { kind: 'and' | 'or' }>): boolean =>
-  e.args.length <= ALTERNATIVES_MAX && cannotFail(catalog, e)
+function withCommonFirst(catalog: Catalog, e: Extract<Expression, { kind: 'and' | 'or' }>): Expression {
+  if (e.args.length > ALTERNATIVES_MAX) return e
+  const { common, arms } = factored(e.args)
+  if (common.length === 0 || !isRepeatable(catalog, e)) return e
+  const rest = arms.length === 0 ? [] : [disjunction(arms)]
+  const staysInPlace = (part: Expression): boolean => relationsIn(part).size === relationsIn(e).size
+  const wasAskedFirst = (part: Expression): boolean => part === conjuncts(e.args[0])[0] && staysInPlace(part)
+  const isSafe =
+    common.every(
+      (part) => cannotFail(catalog, part) || (wasAskedFirst(part) && !some(part, ({ kind }) => kind === 'subquery')),
+    ) && rest.every((part) => cannotFail(catalog, part) || staysInPlace(part))
+  return isSafe ? conjunction([...common, ...rest])! : e
+}
 
 /** `x = false` stays, for an index on x; but not `EXISTS (…) = false`. A user's operator need not be what its NEGATOR says. */
 function withNotInside(catalog: Catalog, e: Expression): Expression {
   const testsSubquery = e.kind === 'call' && e.args.some((arg) => arg.kind === 'subquery' && arg.link.kind === 'exists')
   if (e.kind !== 'not' && !testsSubquery) return e
   const turned = normalized(catalog, e)
-  if (turned.kind === 'and') return mayBeSplit(catalog, turned) ? turned : e
+  if (turned.kind === 'and') return turned.args.length <= ALTERNATIVES_MAX && cannotFail(catalog, turned) ? turned : e
   const operator = 'operator' in turned ? turned.operator : undefined
   return operator === undefined || isByValue(catalog.operator(operator)) ? turned : e
 }

@@ -28,6 +28,7 @@ export const RULES = [
   'conditions-across-equality', // a.x = b.x AND a.x = 5 → also b.x = 5; a subquery b gets other comparisons too (equalities.ts)
   'ask-once', // WHERE $1 AND …: what reads no row is asked before any is read (join.ts)
   'cheap-conditions-first', // before those that run a subquery for each row (conditions.ts)
+  'subqueries-below-left-joins', // a condition with a subquery that asks about one side alone (join.ts)
   'subquery-as-bound', // id = (SELECT max(id) …) is planned like id = $1 (answers.ts)
   'subquery-as-key', // JOIN b ON b.id = (SELECT … a.id …) looks b up for each row of a (answers.ts)
   'implied-bounds', // LIKE 'ab%', (a, b) > (1, 2), NOT and a boolean column bound an index scan (implied-bounds.ts)

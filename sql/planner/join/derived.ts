@@ -8,7 +8,7 @@
  */
 
 import type { Expression } from '../../plan/expression.ts'
-import { isVolatile, relationsIn } from '../conditions.ts'
+import { cannotFail, conjuncts, isVolatile, relationsIn } from '../conditions.ts'
 import { disjunction, factored } from '../plain-conditions.ts'
 import { acrossEqualities } from './equalities.ts'
 import { type JoinContext, type Member, within } from './join-pair.ts'
@@ -30,10 +30,30 @@ function fromOr(c: JoinContext, e: Expression, members: readonly Member[]): Expr
   const { common, arms } = factored(e.args)
   if (arms.length === 0) return common
   const rest = disjunction(arms)
-  const implied = members.flatMap((member) => {
-    const own = arms.map((arm) => arm.filter((part) => relationsIn(part).size > 0 && within(part, member.relations)))
-    return own.some((arm) => arm.length === 0) || within(rest, member.relations) ? [] : [disjunction(own)]
-  })
+  const implied = members.flatMap(({ relations }) => (within(rest, relations) ? [] : askedOfSide(arms, relations)))
   c.estimator.discount(rest, c.estimator.share(implied, c.relations))
   return [...common, rest, ...implied]
+}
+
+/** The same for one side of an outer join or a semijoin, as far as it cannot fail. */
+export function fromAlternatives(
+  c: JoinContext,
+  conditions: readonly Expression[],
+  side: ReadonlySet<number>,
+): Expression[] {
+  const { catalog, applies } = c.level.shared
+  return conditions.flatMap((e) => {
+    if (e.kind !== 'or' || within(e, side) || isVolatile(c.level, e) || !applies('conditions-from-or')) return []
+    const implied = askedOfSide(
+      e.args.map((arm) => conjuncts(arm).filter((part) => cannotFail(catalog, part))),
+      side,
+    )
+    if (implied.length > 0) c.estimator.discount(e, c.estimator.share(implied, c.relations))
+    return implied
+  })
+}
+
+function askedOfSide(arms: readonly (readonly Expression[])[], side: ReadonlySet<number>): Expression[] {
+  const own = arms.map((arm) => arm.filter((part) => relationsIn(part).size > 0 && within(part, side)))
+  return own.some((arm) => arm.length === 0) ? [] : [disjunction(own)]
 }

@@ -12,6 +12,7 @@ import {
   conjunction,
   conjuncts,
   inOrderOfWork,
+  isHashedTest,
   isVolatile,
   rejectsNulls,
   relationsIn,
@@ -23,7 +24,7 @@ import { costOf, type Path, pathOf, projected, rowsOf } from '../path.ts'
 import { plainConjuncts } from '../plain-conditions.ts'
 import { isRepeatable } from '../repeatable.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
-import { withDerived } from './derived.ts'
+import { fromAlternatives, withDerived } from './derived.ts'
 import { acrossEqualities, ofMergedColumns } from './equalities.ts'
 import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
 import {
@@ -295,21 +296,38 @@ function outerJoin(
   const sparesLateral = (e: Expression): boolean =>
     hasEffects(c, union(left, right)) ||
     (needsOf(c, innerItem, innerSet).size > 0 && !runsForEachRow(e) && isRepeatable(c.level.shared.catalog, e, true))
+  const { catalog, applies } = c.level.shared
+  const mayMove = (e: Expression): boolean => applies('subqueries-below-left-joins') && isRepeatable(catalog, e, true)
+  const isCheap = (e: Expression): boolean => !isVolatile(c.level, e) || (isHashedTest(catalog, e) && mayMove(e))
   const goesDown = (e: Expression): boolean =>
-    within(e, outerReach) && (!isVolatile(c.level, e) || isKeyByAnswer(c, e, available) || sparesLateral(e))
+    within(e, outerReach) && (isCheap(e) || isKeyByAnswer(c, e, available) || sparesLateral(e))
   const down = type === 'left' ? above.filter(goesDown) : []
   const unmatched = type === 'left' ? above.find((e) => asksUnmatched(c, e, innerItem, on)) : undefined
-  const rest = above.filter((e) => !down.includes(e) && e !== unmatched)
+  const others = above.filter((e) => !down.includes(e))
+  // Where nothing else is left to ask, a subquery meets the same rows before the join as after it.
+  const before = type === 'left' && others.every((e) => within(e, outerReach) && mayMove(e)) ? others : []
+  const rest = others.filter((e) => !before.includes(e) && e !== unmatched)
   const isOfInner = (e: Expression): boolean =>
-    e.kind === 'const' || (within(e, innerReach) && relationsIn(e).size > 0 && !isVolatile(c.level, e))
+    e.kind === 'const' || (within(e, innerReach) && relationsIn(e).size > 0 && isCheap(e))
   const innerDown = type === 'left' ? on.filter(isOfInner) : []
   const match = on.filter((e) => !innerDown.includes(e))
   const isBetween = (e: Expression): boolean => within(e, union(left, right)) && !within(e, left) && !within(e, right)
   const implied =
     type === 'left'
-      ? acrossEqualities(c, [...down, ...on, ...holdingIn(outerItem)], (e) => within(e, innerSet))
+      ? [
+          ...acrossEqualities(c, [...down, ...on, ...holdingIn(outerItem)], (e) => within(e, innerSet)),
+          ...fromAlternatives(c, rest, outerSet),
+          ...fromAlternatives(c, match, innerSet),
+        ]
       : ofMergedColumns(c, above, on.filter(isBetween))
-  const outers = planSide(c, outerItem, [...down, ...implied.filter((e) => within(e, outerSet))], available, slotOf)
+  const outers = planKeptSide(
+    c,
+    outerItem,
+    [...down, ...implied.filter((e) => within(e, outerSet))],
+    before,
+    available,
+    slotOf,
+  )
   const inner = sideMember(
     c,
     innerItem,
@@ -368,13 +386,29 @@ function asksUnmatched(c: JoinContext, e: Expression, inner: FromItem, on: reado
   )
 }
 
+/** `last` is asked after its inner joins, which may leave out rows that it would fail for. */
+function planKeptSide(
+  c: JoinContext,
+  item: FromItem,
+  conditions: readonly Expression[],
+  last: readonly Expression[],
+  available: ReadonlySet<number>,
+  slotOf: (e: Expression) => Expression,
+): Path[] {
+  const members: Member[] = []
+  const pooled = flattenAll(c, [item], members, conditions)
+  const goesOn = members.length === 1 && item.kind === 'join' && item.type === 'left'
+  if (goesOn) return joinPool(c, members, [...pooled, ...last], [], available, slotOf)
+  return joinPool(c, members, pooled, [], available, slotOf).map((path) => filtered(c, path, last, slotOf))
+}
+
 function planSide(
   c: JoinContext,
   item: FromItem,
   conditions: readonly Expression[],
   available: ReadonlySet<number>,
   slotOf: (e: Expression) => Expression,
-  later?: readonly Expression[],
+  later: readonly Expression[],
 ): Path[] {
   const members: Member[] = []
   const pooled = flattenAll(c, [item], members, conditions, later)
@@ -512,6 +546,7 @@ function semiInner(c: JoinContext, semi: SemiJoin, outside: readonly Expression[
   const members: Member[] = []
   const between = semi.on.filter((e) => !own.includes(e))
   const ofJoins = semi.nullAware ? [] : acrossEqualities(c, [...outside, ...semi.on], isOwn)
+  if (!semi.nullAware) ofJoins.push(...fromAlternatives(c, between, inside))
   for (const item of semi.inner) flatten(c, item, members, ofJoins, own)
   const pooled = inOrderOfWork(own, ofJoins)
   /** Where all its rows are read. For the few that an outer row looks up, its subqueries stay conditions. */

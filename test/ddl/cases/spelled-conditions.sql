@@ -16,3 +16,8 @@ select id from o where not (x = any ('{}')) order by 1;
 select id from o where not (id, x) is null and not (id, x) is not null order by 1;
 select id from o where not (v = 'x' or v::int > 1) order by 1;
 select id from o a where exists (select from o where x = a.id) = false order by 1;
+create table p as select 1 as id union select 4;
+select o.id, p.id from o left join p on (o.id = p.id and v::int = 1) or (o.id = p.id and v::int = p.id) where x <> 2 order by 1;
+select o.id from o left join p on p.id = o.id + 2 where p.id is null and (select count(*) from p where id = o.x) > 0 order by 1;
+select o.id, p.id from o left join p on p.id = o.id and p.id not in (select x from o) order by 1;
+select o.id, p.id from o left join p on (o.x = 1 and p.id = 4) or (o.x = 2 and p.id = 1) where (o.id = 1 and p.id = 4) or o.id = 3 order by 1;

@@ -235,3 +235,11 @@ test("a view's IN guards a cast in a write, and in a subquery", async () => {
   const inner = 'SELECT FROM numbers WHERE id = o.id AND value::int = 1'
   expect((await without('', `SELECT count(*) FROM orders o WHERE EXISTS (${inner})`)).rows).toContain('500')
 })
+
+test.each([
+  'JOIN customer c ON c.id = o.day LEFT JOIN line ON orders = o.id WHERE (SELECT 1 / o.day) = 1',
+  'LEFT JOIN line ON price = o.day WHERE price IS NULL AND (SELECT 1 / o.day) = 0',
+  'JOIN customer c ON NOT (c.id <> day OR 1 / day = 0) WHERE o.id < 30',
+])('what a join guards is not asked before it: orders o %s', async (rest) => {
+  expect((await without('', `SELECT count(*) > 0 FROM orders o ${rest}`)).rows).toContain('t')
+})
