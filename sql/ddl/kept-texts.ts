@@ -147,7 +147,7 @@ function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string 
   return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...pinned])
 }
 
-/** Bound statements have tables in the place of the views that they change, and do not name the columns that they write. */
+/** Bound statements do not name the columns that they write. */
 function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]): ObjectAddress[] {
   const named = meanings.flatMap(({ names, columns }) => [
     ...names
@@ -189,13 +189,10 @@ export function usesOfRule(ddl: Ddl, table: RelationRow, { actions, when }: Rule
   return withNamed(bound, meanings).filter(({ object, sub }) => object !== table.oid || sub !== 0)
 }
 
-/** `bound`: what its bound statements use. */
-export function keptBody(
-  ddl: Ddl,
-  row: FunctionRow,
-  bound: readonly ObjectAddress[],
-): Required<Pick<FunctionRow, 'body' | 'uses'>> {
+/** Like a rule, a body depends only on what it uses itself. */
+export function keptBody(ddl: Ddl, row: FunctionRow): Required<Pick<FunctionRow, 'body' | 'uses'>> {
   const meaning = inBody(ddl, row, row.body!)
+  const bound = references(ddl.editor, meaning.queries, undefined)
   return { body: qualified(ddl, row.body!, meaning), uses: withNamed(bound, [meaning]) }
 }
 

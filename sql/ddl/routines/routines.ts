@@ -28,7 +28,6 @@ import type { FunctionRow } from '../../catalog/catalog.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { isPrintable } from '../../catalog/print/routine-text.ts'
 import { mayUseSchema, requireLanguage, schemaDenied } from '../../catalog/privileges/privileges.ts'
-import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
 import { tokensOf } from '../../parser/tokens.js'
@@ -170,9 +169,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
     if (node.sql_body !== undefined) {
       editor.put('function', {
         ...row,
-        ...(queries.every(isPrintable)
-          ? { statements: queries }
-          : keptBody(ddl, row, references(editor, queries, undefined))),
+        ...(queries.every(isPrintable) ? { statements: queries } : keptBody(ddl, row)),
       })
     }
   } else editor.put('function', row)
