@@ -6,8 +6,8 @@
 import type { Constraint, CreateStmt, Node, RangeVar, TableLikeClause } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
-import { errorAt } from '../../binder/binder.ts'
-import type { ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { errorAt, namesOf } from '../../binder/binder.ts'
+import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite, sameExpression } from '../../plan/walk.ts'
@@ -129,7 +129,7 @@ export async function createTable(
   if (type !== undefined) drafts.push(...typedDrafts(type))
   /** All columns are there already: those that are written only add to them. */
   const given = isPartition ? partitionDraft : type && optionsDraft
-  const constraints: { readonly node: Constraint; readonly column: string | undefined }[] = []
+  const constraints: Written[] = []
   const liked: Liked[] = []
   const named = new Set<string>()
   const inherited = new Map(drafts.map(({ row }, at) => [row.name, at]))
@@ -191,7 +191,9 @@ export async function createTable(
   // Checks before keys before references, as PostgreSQL: a constraint that names itself after others sees them.
   const order = { CONSTR_CHECK: 0, CONSTR_PRIMARY: 1, CONSTR_UNIQUE: 2, CONSTR_FOREIGN: 4 } as Record<string, number>
   for (const each of liked) if ((each.options & LIKE.constraints) !== 0) likeChecks(ddl, row, each)
-  const sorted = [...constraints].sort((a, b) => (order[a.node.contype!] ?? 3) - (order[b.node.contype!] ?? 3))
+  const sorted = withoutRepeatedKeys(
+    constraints.toSorted((a, b) => (order[a.node.contype!] ?? 3) - (order[b.node.contype!] ?? 3)),
+  )
   for (const each of sorted.filter(({ node: { contype } }) => contype !== 'CONSTR_FOREIGN'))
     await addOne(ddl, row, each)
   for (const each of liked) await likeIndexes(ddl, row, each)
@@ -206,30 +208,34 @@ export async function createTable(
 
 const SYSTEM = new Set(['tableoid', 'cmax', 'xmax', 'cmin', 'xmin', 'ctid'])
 
-async function addOne(
-  ddl: Ddl,
-  table: RelationRow,
-  { node, column }: { readonly node: Constraint; readonly column: string | undefined },
-): Promise<void> {
-  // The same columns said twice to be unique: one index is enough.
-  if (node.contype === 'CONSTR_UNIQUE' && (node.conname === undefined || node.conname === '')) {
-    const now = current(ddl, table.oid)
-    const names = node.keys?.map((key) => ('String' in key ? key.String.sval : '')) ?? [column]
-    const isAlike = ({ include, nullsNotDistinct }: IndexRow): boolean =>
-      include.length === 0 && nullsNotDistinct === (node.nulls_not_distinct === true)
-    const same = now.constraints.some(
-      (each) =>
-        (each.type === 'p' || each.type === 'u') &&
-        !each.deferrable &&
-        isAlike(current(ddl, each.index!).index!) &&
-        node.deferrable !== true &&
-        each.columns.length === names.length &&
-        each.columns.every((number, i) => now.columns[number - 1]!.name === names[i]),
-    )
-    if (same && (node.including?.length ?? 0) === 0) return
-  }
-  await addConstraint(ddl, table.oid, node, { fresh: true, ...(column === undefined ? {} : { column }) })
+interface Written {
+  readonly node: Constraint
+  /** The column in whose definition it stands. */
+  readonly column: string | undefined
 }
+
+/** Keys that say the same are one: the first, under the name that either has. Two with names of their own both stay. */
+function withoutRepeatedKeys(constraints: readonly Written[]): Written[] {
+  const kept: Written[] = []
+  for (const each of constraints) {
+    const { conname } = each.node
+    const key = keyOf(each)
+    const at = key === undefined ? -1 : kept.findIndex((other) => keyOf(other) === key)
+    const first = kept[at]
+    if (first === undefined || (conname && first.node.conname)) kept.push(each)
+    else if (conname) kept[at] = { ...first, node: { ...first.node, conname } }
+  }
+  return kept
+}
+
+function keyOf({ node, column }: Written): string | undefined {
+  if (node.contype !== 'CONSTR_PRIMARY' && node.contype !== 'CONSTR_UNIQUE') return undefined
+  const flags = [node.nulls_not_distinct, node.deferrable, node.initdeferred].map(Boolean)
+  return JSON.stringify([node.keys === undefined ? [column] : namesOf(node.keys), namesOf(node.including), flags])
+}
+
+const addOne = (ddl: Ddl, table: RelationRow, { node, column }: Written) =>
+  addConstraint(ddl, table.oid, node, { fresh: true, ...(column === undefined ? {} : { column }) })
 
 /** Puts an empty table and its types. */
 export function putTable(
