@@ -10,16 +10,17 @@
  *     7   ranges that only some nodes hold, or another node leads; reads and fragments on other nodes; a running cluster
  *         becomes a distributed one
  *     8   privileges on system catalogs, languages, tablespaces and parameters
+ *     9   indexes of arrays and of trigrams by nondeterministic collations
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
  */
-export const VERSION = 8
+export const VERSION = 9
 export const PLACES_VERSION = 7
 export const DISTRIBUTING_VERSION = 7
 export const ROUNDS_VERSION = 6
 /** Of what SQL makes and keeps in the catalog. */
-export const CATALOG_VERSIONS = { objects: 4, 'system-grants': 8 } as const
+export const CATALOG_VERSIONS = { objects: 4, 'system-grants': 8, 'loose-indexes': 9 } as const
 export const QUORUM_VERSION = 5
 export const SHAPES_VERSION = 5
 export const LOADS_VERSION = 4

@@ -79,3 +79,16 @@ alter table p alter k type text collate "C";
     'DETAIL:  Key (k)=(A) is not present in table "p".',
   ])
 })
+
+test.each(['gin', 'gist'])('a %s index of trigrams finds equal texts that share none', async (method) => {
+  expect(
+    await run(`
+create extension pg_trgm;
+create table t (k text collate ci);
+insert into t values ('ａｂｃ');
+create index on t using ${method} (k ${method}_trgm_ops);
+set enable_seqscan = off;
+select k from t where k = 'abc';
+`),
+  ).toContain('ａｂｃ')
+})

@@ -33,7 +33,9 @@ test.skipIf(isCluster).each(['index', 'index concurrently'])(
 
 test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', async () => {
   const { ask, upgrade } = await open()
+  await ask(`create collation ci (provider = icu, deterministic = false, locale = 'und-u-ks-level2')`)
   const statements = [
+    'create table n (a text[] collate ci unique)',
     'create extension postgres_fdw',
     'create extension bloom',
     'create foreign data wrapper w',

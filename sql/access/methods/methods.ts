@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
-import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import { hasByteEquality, hasKeyOrder } from '../../catalog/types/collations.ts'
 import { classEquality } from '../../catalog/types/operator-classes.ts'
 import { OID } from '../../types/oids.ts'
 import { CUBES } from './cubes.ts'
@@ -17,7 +17,7 @@ import { PAIRS } from './pairs.ts'
 import { ARRAYS_OF_PATHS, PATHS } from './paths.ts'
 import { FLOAT_RANGES, RANGES } from './ranges.ts'
 import type { TermClass } from './terms.ts'
-import { TRIGRAMS } from './trigrams.ts'
+import { LOOSE_TRIGRAMS, TRIGRAMS } from './trigrams.ts'
 
 type ClassMaker = (key: IndexKey, catalog: Catalog, queryType: Oid) => TermClass
 
@@ -43,6 +43,8 @@ const ranges: ClassMaker = (key, catalog) => {
   return subtype === OID.float4 || subtype === OID.float8 ? FLOAT_RANGES : RANGES
 }
 const integers: ClassMaker = (_, catalog) => integersClass(catalog.type(OID.int4))
+const trigrams = ({ collation }: IndexKey, catalog: Catalog): TermClass =>
+  hasByteEquality(catalog, collation) ? TRIGRAMS : LOOSE_TRIGRAMS
 const always =
   (made: TermClass): ClassMaker =>
   () =>
@@ -55,7 +57,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^tsvector_ops$/, always(TSVECTOR)],
     [/^jsonb_ops$/, always(JSONB)],
     [/^jsonb_path_ops$/, always(JSONB_PATH)],
-    [/^gin_trgm_ops$/, always(TRIGRAMS)],
+    [/^gin_trgm_ops$/, trigrams],
     [/^gin_hstore_ops$/, always(PAIRS)],
     [/^gin__int_ops$/, integers],
     // btree_gin
@@ -67,7 +69,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^point_ops$/, always(POINTS)],
     [/^(box|poly|circle)_ops$/, always(FIGURES)],
     [/^tsvector_ops$/, always(TSVECTOR)],
-    [/^gist_trgm_ops$/, always(TRIGRAMS)],
+    [/^gist_trgm_ops$/, trigrams],
     [/^gist_hstore_ops$/, always(PAIRS)],
     [/^gist_ltree_ops$/, always(PATHS)],
     [/^gist__ltree_ops$/, always(ARRAYS_OF_PATHS)],

@@ -47,6 +47,14 @@ export const TRIGRAMS: TermClass = {
   },
 }
 
+const EQUALS = 11
+
+/** Under a nondeterministic collation equal texts need not share a trigram. */
+export const LOOSE_TRIGRAMS: TermClass = {
+  ...TRIGRAMS,
+  search: (strategy, ...rest) => (strategy === EQUALS ? ALL : TRIGRAMS.search(strategy, ...rest)),
+}
+
 /** Both have so many trigrams together: that many of the query's the text must have. */
 function similarTo(text: string, threshold: Settings['trigramThresholds']['similarity']): Search {
   const parts = [...trigramsOf(text)].map(term)

@@ -1,7 +1,9 @@
 /** From a collation's oid to the collator that compares by it. */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { C_COLLATION, CONFLICT, collationOf, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { encodeArray } from '../../types/array/array.ts'
 import { compareArrays } from '../../types/array/order.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -145,8 +147,17 @@ export function keyType(catalog: Catalog, { type, collation, folded }: IndexKey)
   if (folded !== true) return catalog.type(type)
   const { decodeKey: _, ...plain } = catalog.type(type)
   const { fold } = collatorOf(catalog, collation)!
-  const bare = baseOf(catalog, type) === OID.bpchar ? trimBlanks : (s: string) => s
-  return { ...plain, encodeKey: (value, to) => to.text(fold(bare(value as string))) }
+  const text = foldedType(catalog, type)
+  const bare = text === OID.bpchar ? trimBlanks : (s: string) => s
+  const encodeKey: Type['encodeKey'] = (value, to) => to.text(fold(bare(value as string)))
+  if (text === baseOf(catalog, type)) return { ...plain, encodeKey }
+  return { ...plain, encodeKey: (value, to) => encodeArray(value as ArrayValue, encodeKey, to) }
+}
+
+/** What is folded in a key of this type: the value itself, or an array's elements. */
+export function foldedType(catalog: Catalog, type: Oid): Oid {
+  const row = catalog.typeRow(baseOf(catalog, type))!
+  return row.isArray ? baseOf(catalog, row.element) : row.oid
 }
 
 /** Whether the entries of a key are alike just where its values are equal by its operator class and a collation. */

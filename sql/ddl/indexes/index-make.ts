@@ -18,7 +18,7 @@ import {
 } from '../../binder/binder.ts'
 import { type IndexMethod, METHOD_PROPERTIES } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
-import { collatorOf, hasByteEquality } from '../../catalog/types/collations.ts'
+import { collatorOf, foldedType, hasByteEquality } from '../../catalog/types/collations.ts'
 import { CONFLICT, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
@@ -313,13 +313,19 @@ export function withFolding(ddl: Ddl, { folded: _, ...key }: IndexKey, method: I
   const opclass = editor.opclass(key.opclass)!.name
   if (opclass.endsWith('_pattern_ops'))
     throw sqlError('0A000', `nondeterministic collations are not supported for operator class "${opclass}"`)
+  if (opclass.endsWith('_trgm_ops')) {
+    requireUpgraded(ddl, 'trigram indexes by nondeterministic collations', 'loose-indexes')
+    return key
+  }
   const by = `by the nondeterministic collation "${editor.collation(key.collation)!.name}"`
   if (method !== 'btree' && method !== 'hash') throw notSupported(`a ${method} index ${by}`)
-  if (!FOLDED.has(editor.baseType(key.type)))
-    throw notSupported(`an index of type ${typeName(binder(ddl), key.type)} ${by}`)
+  const text = foldedType(editor, key.type)
+  if (!FOLDED.has(text)) throw notSupported(`an index of type ${typeName(binder(ddl), key.type)} ${by}`)
   if (collatorOf(editor, key.collation)?.canFold === false)
     throw notSupported(`an index ${by}`, { detail: 'Indexes do not know which strings are equal in its locale.' })
   requireUpgraded(ddl, 'indexes by nondeterministic collations')
+  if (text !== editor.baseType(key.type))
+    requireUpgraded(ddl, 'indexes of arrays by nondeterministic collations', 'loose-indexes')
   return { ...key, folded: true }
 }
 const FOLDED: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.bpchar])

@@ -238,4 +238,4 @@ export interface Cluster {
 export const PREPARATION = '/* preparation */ '
 
 /** What releases have added to the catalog. */
-export type Novelty = 'objects' | 'system-grants'
+export type Novelty = 'objects' | 'system-grants' | 'loose-indexes'

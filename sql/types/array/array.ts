@@ -37,7 +37,7 @@ const KEY_END = 0
 const KEY_VALUE = 2
 const KEY_NULL = 3
 
-function encodeArray(array: ArrayValue, encode: (value: Value, to: KeyEncoder) => void, to: KeyEncoder): void {
+export function encodeArray(array: ArrayValue, encode: (value: Value, to: KeyEncoder) => void, to: KeyEncoder): void {
   for (const value of array.elements) {
     if (value === null) {
       to.byte(KEY_NULL)

@@ -1,0 +1,27 @@
+-- Arrays of text as keys under a nondeterministic collation.
+create collation ci (provider = icu, deterministic = false, locale = 'und-u-ks-level2');
+create table n(path text[] collate ci primary key, v int);
+insert into n values ('{a,B}', 1), ('{ab}', 2), ('{}', 3), ('{a,NULL}', 4), ('{{a,b}}', 5), ('[0:1]={a,b}', 6), ('{Z}', 7);
+insert into n values ('{A,b}');
+insert into n values ('{A,null}');
+insert into n values ('{AB}') on conflict (path) do update set v = 20 returning *;
+set enable_seqscan = off;
+select path from n where path = '{A,b}';
+select path from n where path = '{A,b}'::text[] collate "C";
+select path from n where path in ('{A,b}', '{a,b}', '{z}') order by v;
+select path from n where path > '{AA}' order by path;
+select max(path) from n;
+create table child(path text[] collate ci references n on update cascade on delete cascade);
+create index on child using hash (path);
+insert into child values ('{A,B}'), ('{z}');
+insert into child values ('{y}');
+select * from child join n on n.path = child.path order by v;
+update n set path = '{c}' where v = 1;
+delete from n where v = 7;
+select * from child;
+create table later(path varchar[] unique, padded char(3)[] collate ci unique);
+insert into later values ('{a}', '{a}'), ('{A}', '{b}');
+insert into later values (null, '{"A "}');
+delete from later where padded = '{B}';
+alter table later alter path type varchar[] collate ci;
+insert into later values ('{A}');
