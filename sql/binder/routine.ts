@@ -95,17 +95,23 @@ export function bindRoutineResult(
   }
   if (columns.length < types.length) throw mismatch(b, wanted, 'Final statement returns too few columns.')
   if (columns.length > types.length) throw mismatch(b, wanted, 'Final statement returns too many columns.')
-  return {
-    query: converted(
-      b,
-      final,
-      types,
-      wanted,
-      true,
-      (fields ?? listed)?.map((field) => field.typmod),
-    ),
-    result: { kind: 'row', types, names },
+  const typmods = (fields ?? listed)?.map((field) => field.typmod)
+  const query = converted(b, final, types, wanted, true, typmods)
+  if (baseType(b, wanted) === wanted) return { query, result: { kind: 'row', types, names } }
+  return { query: asDomain(b, query, wanted, names), result: { kind: 'value' } }
+}
+
+/** The query's columns as one value of a domain over a composite type, which has to pass its checks. */
+function asDomain(b: BindContext, query: Query, domain: Oid, names: readonly string[]): Query {
+  const joined = (targets: readonly Target[]): Target[] => {
+    const fields = targets.map(({ expression }) => expression)
+    const row: Expression = { kind: 'row', fields, names, type: baseType(b, domain), typmod: -1 }
+    return [{ ...targets[0]!, expression: coerceTo(b, row, domain, -1, 'assignment', 'implicit') }]
   }
+  if (query.command !== 'select')
+    return { ...query, modify: { ...query.modify!, returning: joined(query.modify!.returning) } }
+  const outer = overSubquery(query)
+  return { ...outer, targets: joined(outer.targets) }
 }
 
 const isRow = (b: BindContext, type: Oid): boolean =>
