@@ -31,7 +31,7 @@ import { checkVectorKeys, isVectorMethod } from '../indexes/index-vector.ts'
 import { parseOne, quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
-import { followRowShapes } from '../types/row-shapes.ts'
+import { followRowShapes, refillOverRows } from '../types/row-shapes.ts'
 import { refuseRowUses } from '../types/type-uses.ts'
 import { isImmutable, isVolatile } from '../volatility.ts'
 import { afterParentsDrop, childrenOf, mergeColumn, refuseKeyColumn } from './alter-family.ts'
@@ -122,7 +122,10 @@ async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Prom
     const x = ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
     const folded = constantFold(expression, ddl.editor, ddl.session.context)
     const value = folded.kind === 'const' ? folded.value : bound(ddl, expression)([], x)
-    if (value !== null) row = update(ddl, withColumn(row, { ...column, notNull: false, missing: { value } }))
+    if (value !== null) {
+      row = update(ddl, withColumn(row, { ...column, notNull: false, missing: { value } }))
+      await refillOverRows(ddl, [table.rowType])
+    }
   }
   if (column.notNull && !draft.constraints.some((each) => each.contype === 'CONSTR_PRIMARY')) {
     if (findColumn(row, column.name)!.missing === undefined) await validateNotNull(ddl, row, column)

@@ -6,6 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
+import { checkOver } from '../../catalog/descriptors/checks.ts'
 import { referencedCollations } from '../../catalog/types/collations.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
@@ -41,7 +42,10 @@ export async function validateCheck(ddl: Ddl, table: RelationRow, constraint: Co
   if (table.foreign !== undefined) return
   const text = `SELECT 1 FROM ONLY ${fullName(ddl, table)} WHERE true`
   const query = bind(bindContext(ddl.session, text, [], true), parseOne(text))
-  const broken = { ...query, where: { kind: 'not' as const, arg: constraint.check!, type: OID.bool, typmod: -1 } }
+  const broken = {
+    ...query,
+    where: { kind: 'not' as const, arg: checkOver(ddl.editor, table, constraint), type: OID.bool, typmod: -1 },
+  }
   if ((await firstRow(ddl, broken)) !== undefined) {
     throw sqlError(
       '23514',

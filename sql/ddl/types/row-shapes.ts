@@ -39,11 +39,13 @@ export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
   )
   if (shapes.size === 0 || !isAnyUsed(ddl, shapes)) return
   remakeAll(remakingFor(ddl, shapes))
-  const isRespelled = (type: Oid): boolean =>
-    typesIn(editor, type).some(({ oid }) => {
-      const shape = shapes.get(oid)
-      return shape !== undefined && !isAlike(shape, 'number')
-    })
+  const renumbered = [...shapes].flatMap(([type, shape]) => (isAlike(shape, 'number') ? [] : type))
+  await refillOverRows(ddl, renumbered)
+}
+
+/** Fills anew the indexes that hold rows of these types, or their text. */
+export async function refillOverRows(ddl: Ddl, types: readonly Oid[]): Promise<void> {
+  const isRespelled = (type: Oid): boolean => typesIn(ddl.editor, type).some(({ oid }) => types.includes(oid))
   await refillStale(
     ddl,
     (index) => index.keys.some((key) => isRespelled(key.type)) || spelledBy(ddl, index).some(isRespelled),

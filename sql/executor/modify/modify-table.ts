@@ -24,6 +24,7 @@ import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
+import { checkOver } from '../../catalog/descriptors/checks.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -161,7 +162,10 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
     notNull: live.flatMap((column, i) => (column.notNull ? [{ position: i, column }] : [])),
     checks: checks
       .sort((a, b) => (a.name < b.name ? -1 : 1))
-      .map((constraint) => ({ constraint, holds: compileValue(overRow(constraint.check!, table), env) })),
+      .map((constraint) => ({
+        constraint,
+        holds: compileValue(overRow(checkOver(env.catalog, table, constraint), table), env),
+      })),
     bound: boundOf(table, env),
     keyAttributes: new Set(
       indexes.flatMap(({ index }) =>
