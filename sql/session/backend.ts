@@ -225,7 +225,7 @@ export abstract class Backend implements ContextHost {
   readonly hooks: {
     beforeCommit: (() => Promise<void> | undefined)[]
     ended: ((committed: boolean) => void)[]
-    readonly everyCommit: Set<() => void>
+    readonly everyCommit: Set<() => Promise<void>>
   } = { beforeCommit: [], ended: [], everyCommit: new Set() }
 
   sink: Sink | undefined
@@ -556,11 +556,10 @@ export abstract class Backend implements ContextHost {
   #beforeCommit(): Promise<void> | undefined {
     const checks = this.runDeferred()
     const last = (): void => {
-      for (const hook of this.hooks.everyCommit) hook()
       if (this.transaction.txn?.hasWrites === true) this.#checkCommit()
       this.#closePortals()
     }
-    if (checks === undefined && this.hooks.beforeCommit.length === 0) {
+    if (checks === undefined && this.hooks.beforeCommit.length === 0 && this.hooks.everyCommit.size === 0) {
       last()
       return undefined
     }
@@ -573,6 +572,7 @@ export abstract class Backend implements ContextHost {
         // A held cursor's functions may have written.
         await this.runDeferred()
       }
+      for (const hook of this.hooks.everyCommit) await hook()
       last()
     })()
   }

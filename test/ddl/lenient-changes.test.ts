@@ -35,3 +35,13 @@ test("a bare system column in a subquery's join is the joined table's, not the o
   const first = 'SELECT ctid FROM batch JOIN (SELECT 1 AS id) x USING (id)'
   expect(await db.ask(`DELETE FROM batch WHERE ctid IN (${first})`)).toBe('DELETE 1')
 })
+
+test('ON COMMIT DELETE ROWS leaves no orphans', async () => {
+  await db.ask(
+    'CREATE TEMP TABLE p (a int PRIMARY KEY) ON COMMIT DELETE ROWS; CREATE TEMP TABLE c (a int REFERENCES p)',
+  )
+  const fill = 'BEGIN; INSERT INTO p VALUES (1); INSERT INTO c VALUES (1)'
+  expect(await db.ask(`${fill}; COMMIT`)).toContain('23503')
+  await db.ask(`${fill}; UPDATE c SET a = NULL; COMMIT`)
+  expect(await db.ask('SELECT a IS NULL FROM c')).toBe('t\nSELECT 1')
+})

@@ -2,8 +2,9 @@
  * Temporary tables end with their session, or do what ON COMMIT says at the end of each transaction. A session drops its
  * own in a transaction of its own when it closes; what a process that died has left is dropped by whoever takes the schema.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { NamespaceRow, RelationRow } from '../../catalog/catalog.ts'
+import type { ConstraintRow, NamespaceRow, RelationRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import type { Backend } from '../../session/backend.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
@@ -11,6 +12,7 @@ import { beginDdl, creationNamespace, type Ddl } from '../context.ts'
 import type { ObjectAddress } from '../drop/depend.ts'
 import { dropAll } from '../drop/drop.ts'
 import { replaceStorage } from './storage.ts'
+import { validateForeignKey } from './validate.ts'
 
 /** At the end of this transaction (drop), or of every one (delete). */
 export function onCommit(ddl: Ddl, table: Oid, action: 'delete' | 'drop'): void {
@@ -22,25 +24,32 @@ export function onCommit(ddl: Ddl, table: Oid, action: 'delete' | 'drop'): void 
     })
     return
   }
-  emptyAtCommit(session)
+  emptyAtCommit(ddl)
 }
 
 const watching = new WeakSet<Backend>()
 
-/** Empties tables ON COMMIT DELETE ROWS whenever a transaction that has written commits. */
-function emptyAtCommit(session: Backend): void {
+/** Empties tables ON COMMIT DELETE ROWS whenever a transaction that has written commits. Throws 23503 if rows that stay refer to them. */
+function emptyAtCommit(made: Ddl): void {
+  const { session } = made
   if (watching.has(session)) return
   watching.add(session)
-  session.hooks.everyCommit.add(() => {
+  session.hooks.everyCommit.add(async () => {
     if (session.tempNamespace === 0 || session.transaction.txn?.hasWrites !== true) return
     const tables = ownTables(session).filter((row) => row.onCommit === 'delete')
     if (tables.length === 0) return
-    const editor = session.transaction.edit()
-    for (const row of tables) {
-      const ddl: Pick<Ddl, 'session' | 'editor'> = { session, editor }
-      replaceStorage(ddl as Ddl, row)
-    }
+    const ddl = beginDdl(session, made.call, made.statement)
+    for (const row of tables) replaceStorage(ddl, row)
+    for (const { table, constraint } of tables.flatMap(({ oid }) => ddl.editor.referencing(oid)))
+      if (table.onCommit !== 'delete' && constraint.validated)
+        await validateForeignKey(ddl, table, wholeKey(table, constraint))
   })
+}
+
+/** A key to a partition is part of the one to its partitioned table. */
+function wholeKey(table: RelationRow, key: ConstraintRow): ConstraintRow {
+  const parent = table.constraints.find(({ oid }) => oid === key.parent)
+  return parent === undefined ? key : wholeKey(table, parent)
 }
 
 const ownTables = (session: Backend): RelationRow[] =>
