@@ -1,4 +1,5 @@
 /** COMMENT ON, and comments as other statements copy or drop them. */
+
 import type { CommentStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { findType, namesOf, resolveTypeName, typeName } from '../binder/binder.ts'
@@ -21,6 +22,7 @@ import {
   stringNode,
   warning,
 } from './context.ts'
+import { holdAsSeen } from './drop/dependency-locks.ts'
 import { requireEventTrigger } from './events/event-triggers.ts'
 import { ownPublication } from './foreign/publications.ts'
 import { findColumn } from './indexes/index-make.ts'
@@ -60,6 +62,7 @@ export function registerComment(): void {
       return 'COMMENT'
     }
     const [classOid, object, sub] = await ownedObject(ddl, node)
+    if (classOid !== CLASS.relation) await holdAsSeen(ddl, { classOid, object, sub })
     setComment(ddl, classOid, object, sub, node.comment ?? '')
     return 'COMMENT'
   })
@@ -134,8 +137,11 @@ export async function ownedObject(
       requireOwner(ddl, row.owner, 'relation', row.name)
       return [CLASS.rewrite, rule.oid, 0]
     }
-    case 'OBJECT_STATISTIC_EXT':
-      return [CLASS.statisticsObject, ownStatistics(ddl, object).object.oid, 0]
+    case 'OBJECT_STATISTIC_EXT': {
+      const found = ownStatistics(ddl, object)
+      await holdAsSeen(ddl, { classOid: CLASS.relation, object: found.table.oid, sub: 0 })
+      return [CLASS.statisticsObject, found.object.oid, 0]
+    }
     case 'OBJECT_POLICY': {
       const names = itemsOf(object)
       const row = await requireNamed(ddl, names.slice(0, -1))
@@ -154,6 +160,7 @@ export async function ownedObject(
       const name = stringNode(items[1])!
       const check = row.domain?.checks.find((each) => each.name === name)
       if (check === undefined) throw sqlError('42704', `constraint "${name}" for domain ${row.name} does not exist`)
+      await holdAsSeen(ddl, { classOid: CLASS.type, object: row.oid, sub: 0 })
       return [CLASS.constraint, check.oid, 0]
     }
     case 'OBJECT_SCHEMA': {

@@ -7,6 +7,7 @@ async function race(first: string, second: string) {
   const { ask, close } = await openEmbedded()
   onTestFinished(close)
   await ask(`create role r; create table t (i int); create type c as (i int); create publication p`)
+  await ask('create domain d int; create domain over_d d')
   await ask(`begin; ${first}`, 'first')
   const waiting = ask(second, 'second')
   await expect
@@ -42,5 +43,26 @@ test.each(['alter table t owner to r', 'grant select (i) on t to r', 'create pol
   async (statement) => {
     expect((await race(statement, 'drop role r')).answer).toContain('2BP01')
     expect((await race('drop role r', statement)).answer).toContain('42704')
+  },
+)
+
+test('a name of statistics is given once, whatever their tables', async () => {
+  const on = (table: string) => `create table ${table} (a int, b int); create statistics s on a, b from ${table}`
+  expect((await race(on('x'), on('y'))).answer).toContain('42710')
+})
+
+test('no comment is left on what is gone', async () => {
+  const comment = `comment on type c is 'left'`
+  const { ask } = await race(comment, 'drop type c')
+  expect(await ask(`select from pg_description where description = 'left'`)).toContain('SELECT 0')
+  expect((await race('drop type c', comment)).answer).toContain('42704')
+})
+
+test.each(['create table n as select (-1)::d', 'create table n (a over_d); insert into n values (-1)'])(
+  'a new check of a domain holds for a new column: %s',
+  async (statement) => {
+    const check = 'alter domain d add check (value > 0)'
+    expect((await race(statement, check)).answer).toContain('23514')
+    expect((await race(check, statement)).answer).toContain('23514')
   },
 )

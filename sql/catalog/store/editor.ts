@@ -257,6 +257,7 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
     if (row !== undefined) this.#claimIdentity(kind, row, shared)
+    if (row !== undefined && kind === 'relation') this.#claimStatisticsNames(row as RelationRow)
     this.#requireAsSeen(kind, oid, shared, lock)
     if (row !== undefined) this.#checkName(kind, row, shared)
     if (row === undefined) this.#txn.remove(key)
@@ -279,6 +280,21 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.#granted(lock)
     if (`${holders(this.#committed)}` !== `${holders(this.#base.newest(this.databaseOid))}`)
       throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
+  }
+
+  /** Statistics objects lie in their table's descriptor, but their names are the schema's. */
+  #claimStatisticsNames(table: RelationRow): void {
+    for (const { name, namespace } of table.statisticsObjects ?? []) {
+      const hasIt = (row: RelationRow | undefined): boolean =>
+        row?.statisticsObjects?.some((each) => each.name === name && each.namespace === namespace) === true
+      if (hasIt(this.relation(table.oid))) continue
+      const target = `name ${this.databaseOid} statistics ${namespace} ${name}`
+      const lock = (policy: WaitPolicy) => this.#txn.lockTarget(target, 'exclusive', policy)
+      this.#granted(lock)
+      const isTaken = ({ local }: { readonly local: Objects }): boolean => [...local.all('relation')].some(hasIt)
+      if (isTaken(this.#base.newest(this.databaseOid)) && !isTaken(this.#committed))
+        throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
+    }
   }
 
   #requireAsSeen(

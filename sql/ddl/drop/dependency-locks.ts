@@ -40,8 +40,21 @@ export async function lockDependencies(ddl: Ddl, mark: number, before: CatalogVi
     const kind = KIND_OF.get(address.classOid)!
     if (descriptorAt(committedCatalog(ddl), address) === undefined)
       throw sqlError('42704', `referenced ${WORDS[kind] ?? kind} was concurrently dropped`)
-    if (kind === 'type') await holdShapes(ddl, address, before)
+    if (kind !== 'type') continue
+    await holdShapes(ddl, address, before)
+    for (let row = before.typeRow(address.object); row !== undefined; row = before.typeRow(row.baseType || row.element))
+      if (row.kind === 'd') await holdAsSeen(ddl, { ...address, object: row.oid }, before)
   }
+}
+
+/** Shares an object's lock. Throws Busy when it is no longer as in `before`. */
+export async function holdAsSeen(ddl: Ddl, address: ObjectAddress, before = committedCatalog(ddl)): Promise<void> {
+  const seen = descriptorAt(before, address)
+  if (seen === undefined) return
+  const lock = lockOf(ddl, address, 'access-share')
+  await waitFor(ddl, lock)
+  if (descriptorAt(committedCatalog(ddl), address) !== seen)
+    throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
 }
 
 /** The composite types in a type keep the attributes that the statement has seen (types/row-shapes.ts). Throws Busy. */

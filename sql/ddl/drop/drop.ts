@@ -231,10 +231,10 @@ function remove(ddl: Ddl, graph: Graph, address: ObjectAddress, rewritten: Map<O
       return
     }
     case CLASS.constraint: {
+      removeComment(ddl, CLASS.constraint, address.object)
       const table = holderOf(ddl, graph, address.object)
       if (table !== undefined) {
         update(ddl, { ...table, constraints: table.constraints.filter((each) => each.oid !== address.object) })
-        removeComment(ddl, CLASS.constraint, address.object)
         return
       }
       for (const type of editor.ownAll('type')) {

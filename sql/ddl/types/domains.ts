@@ -3,6 +3,7 @@
  * conversion to it (a relabel) asks the rules. A new rule is asked of every row in whose columns the domain stands.
  * https://www.postgresql.org/docs/15/sql-createdomain.html, https://www.postgresql.org/docs/15/sql-alterdomain.html
  */
+
 import type { Constraint, CreateDomainStmt, Node } from '@pgsql/types'
 import { oid } from '../../../storage/keys/brand.ts'
 import {
@@ -33,6 +34,7 @@ import {
   requireRight,
   roleOf,
 } from '../context.ts'
+import { lockToDrop } from '../drop/dependency-locks.ts'
 import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
@@ -241,7 +243,7 @@ function setDefault(ddl: Ddl, domain: TypeRow, node: Node | undefined): void {
 
 async function setNotNull(ddl: Ddl, domain: TypeRow): Promise<void> {
   if (domain.notNull) return
-  for (const { table, column } of await columnsOfDomain(ddl, domain, domain)) {
+  for (const { table, column } of await columnsToCheck(ddl, domain)) {
     const condition: Expression = {
       kind: 'is-null',
       arg: columnOf(column),
@@ -317,6 +319,13 @@ export function renameDomainConstraint(ddl: Ddl, names: readonly Node[], from: s
 
 // ── Rows that are there ────────────────────────────────────────────────────────────────────────────────────────
 
+/** Also those that others are adding. They lock their table before the domain, so the same order is kept here. */
+async function columnsToCheck(ddl: Ddl, domain: TypeRow): Promise<StoredColumn[]> {
+  await columnsOfDomain(ddl, domain, domain)
+  await lockToDrop(ddl, [{ classOid: CLASS.type, object: domain.oid, sub: 0 }])
+  return columnsOfDomain(ddl, domain, domain)
+}
+
 /**
  * Tables' columns of the domain or of domains over it, their tables locked. 0A000 where it is inside a composite, array or
  * other type that a column has: its values could not be found.
@@ -352,7 +361,7 @@ async function lockedColumns(
 }
 
 async function validate(ddl: Ddl, domain: TypeRow, check: Check): Promise<void> {
-  for (const { table, column } of await columnsOfDomain(ddl, domain, domain)) {
+  for (const { table, column } of await columnsToCheck(ddl, domain)) {
     const over = rewrite(check.check, (e) => {
       if (e.kind !== 'var') return e
       const { level: _, relation: __, column: ___, ...typed } = e
