@@ -4,7 +4,7 @@
  *     lock (wait, fail, or pass the row by) → is it still what the snapshot saw? else its newest version (recheck.ts)
  *          → the row without its keys
  */
-import type { Key } from '../../../storage/keys/brand.ts'
+import type { Key, Timestamp } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { WaitPolicy } from '../../../storage/kv/kv.ts'
 import { KvError } from '../../../storage/range/errors.ts'
@@ -66,13 +66,14 @@ function* lockedRows(
 ): Steps {
   const keys = new Set(plan.locks.map((lock) => lock.key))
   const anew = recheck.bind(x)
+  const awaited = new Set<Timestamp | undefined>()
   for (const step of input.run(x)) {
     if (step instanceof Pause) {
       yield step
       continue
     }
     for (const given of step) {
-      const outcome = yield* locked(locks, given, env, x)
+      const outcome = yield* locked(locks, given, awaited, env, x)
       const row = outcome === 'changed' ? yield* anew(given) : outcome === 'skipped' ? undefined : given
       if (row !== undefined) yield [plan.keep === true ? row : row.filter((_, i) => !keys.has(i))]
     }
@@ -86,10 +87,11 @@ function onlyLocked(error: unknown): unknown {
     : error
 }
 
-/** Locks the row of each table; 'skipped': one is passed by (SKIP LOCKED). */
+/** Locks the row of each table; 'skipped': one is passed by (SKIP LOCKED). `awaited`: the commits that FOR KEY SHARE has waited for. */
 function* locked(
   locks: readonly Lock[],
   row: Row,
+  awaited: Set<Timestamp | undefined>,
   env: CompileEnv,
   x: Execution,
 ): Generator<Pause, 'locked' | 'changed' | 'skipped', undefined> {
@@ -99,13 +101,15 @@ function* locked(
     // The null side of an outer join.
     if (key === null) continue
     if (lock.table.virtual === true) return yield* lockedDescriptor(lock, key, x)
+    const version = () => x.txn.getNewest(key)?.timestamp
     const isLost = () =>
-      x.txn.isChanged(key) && !(lock.strength === 'key-share' && keepsKey(x.txn, key, lock.table, env))
+      x.txn.isChanged(key) &&
+      !(lock.strength === 'key-share' && keepsKey(x.txn, key, lock.table, env) && !awaited.has(version()))
     // With a snapshot that is kept, whoever has locked a row that was changed since is not waited for, nor passed by.
     if (x.txn.isolation !== 'read-committed' && isLost()) throw onlyLocked(x.txn.conflict(key))
     const answer = lockRow(x.txn, key, lock)
     if (answer === false) return 'skipped'
-    // Even FOR KEY SHARE takes the change of one that it has had to wait for.
+    // Even FOR KEY SHARE takes the change of one that it has had to wait for, in the later rows too.
     const awaitsChange = answer instanceof Promise && !x.txn.isChanged(key)
     if (answer instanceof Promise) yield new Pause(answer)
     // The transaction itself has changed it since: to a cursor such a row is gone.
@@ -113,6 +117,7 @@ function* locked(
     if (!(awaitsChange ? x.txn.isChanged(key) : isLost())) continue
     const conflict = x.txn.conflict(key)
     if (conflict !== undefined) throw onlyLocked(conflict)
+    if (awaitsChange && lock.strength === 'key-share') awaited.add(version())
     outcome = 'changed'
   }
   return outcome
