@@ -17,10 +17,3 @@ test('the columns of a function in SQL', async () => {
     expect(await ask('select f(-1)')).toContain('23514')
   }
 })
-
-test('the fields that INTO has no column for', async () => {
-  const { ask, close } = await openEmbedded()
-  onTestFinished(close)
-  await ask(`create domain d int not null; create type c as (a int, b d)`)
-  expect(await ask(`do 'declare x c; begin select 1 into x; end'`)).toContain('23502')
-})

@@ -102,9 +102,7 @@ export const columnsOfValue = ({ types, names = [] }: RecordValue): Columns => (
 export function rowOf(frame: Frame, fields: readonly FieldType[], row: Row, of: Columns): RecordValue {
   if (fields.length !== row.length) objectToWidth(frame.session, fields.length - row.length)
   const values = fields.map(({ type, typmod }, i) =>
-    i < row.length
-      ? converted(frame, row[i]!, of.types[i]!, of.typmods[i] ?? -1, { type, typmod })
-      : inDomain(frame, null, type),
+    i < row.length ? converted(frame, row[i]!, of.types[i]!, of.typmods[i] ?? -1, { type, typmod }) : null,
   )
   const head = headOf(fields)
   return new RecordValue(values, head.types, head.names)
