@@ -76,7 +76,7 @@ const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[
     [/^gist__int(big)?_ops$/, integers],
     [/^gist_cube_ops$/, always(CUBES)],
     // btree_gist
-    [/^gist_(?!_)\w+_ops$/, ordered(COMPARISONS)],
+    [/^gist_(?!_)\w+_ops$/, ordered({ ...COMPARISONS, 6: '<>' })],
   ],
   spgist: [
     [/^range_ops$/, ranges],

@@ -5,9 +5,9 @@ import { OID } from '../../types/oids.ts'
 import type { Settings } from '../../types/settings.ts'
 import type { Type } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
-import { ALL, type TermClass, term, termsBetween, textsFrom, valueTerm } from './terms.ts'
+import { ALL, otherTerms, type TermClass, term, termsBetween, textsFrom, valueTerm } from './terms.ts'
 
-export type Meaning = '<' | '=' | '>' | 'prefix'
+export type Meaning = '<' | '=' | '>' | '<>' | 'prefix'
 
 /** What the strategy numbers of a class mean; <= and >= ask no more than < and > do. What is missing reads the table. */
 export const COMPARISONS: Readonly<Record<number, Meaning>> = { 1: '<', 2: '<', 3: '=', 4: '>', 5: '>' }
@@ -50,6 +50,7 @@ export function orderedClass(
       const meaning = meanings[strategy]
       if (meaning === undefined) return ALL
       if (meaning === 'prefix') return textsFrom('', query as string)
+      if (meaning === '<>') return otherTerms(valueTerm(type, query))
       if (meaning !== '=' && !byBytes) return ALL
       const from = meaning === '<' ? undefined : valueTerm(type, bound(query, 'lower', settings))
       const to = meaning === '>' ? undefined : valueTerm(type, bound(query, 'upper', settings))

@@ -114,6 +114,15 @@ export function termsBetween(from: Term | undefined, to: Term | undefined): Sear
   }
 }
 
+/** All values but those with this term. */
+export const otherTerms = (own: Term): Search =>
+  own.length >= TERM_BYTES_MAX
+    ? ALL
+    : anyOf([
+        { kind: 'span', from: EVERY_VALUE.from, to: own },
+        { kind: 'span', from: `${own}\xff`, to: EVERY_VALUE.to },
+      ])
+
 /** Texts that begin with `text`, of those that `encodedTerm(label, …text(…))` made. */
 export function textsFrom(label: string, text: string): Search {
   // Without the two bytes that end it.
