@@ -8,7 +8,7 @@
 import type { Retry } from '../types/calls.ts'
 import { withInterludes } from '../types/deadline.ts'
 import type { Row } from '../types/value.ts'
-import { BATCH_ROWS, type Execution, Pause, SLICE_OVER, type Step, type Steps } from './operator.ts'
+import { BATCH_ROWS, type Execution, type Operator, Pause, SLICE_OVER, type Step, type Steps } from './operator.ts'
 
 /** In an execution's `kept`: true while a subquery runs that has to answer at once. What could wait takes another way, or throws Suspend. */
 export const MUST_NOT_WAIT = Symbol('must not wait')
@@ -117,6 +117,20 @@ export function repeatable<T>(x: Execution, evaluate: (row: Row) => T, row: Row)
     context.retry = outer
   }
 }
+
+/** One row a batch, with a look at the time slice after each. */
+export const singly = (input: Operator): Operator => ({
+  *run(x) {
+    for (const step of input.run(x)) {
+      if (step instanceof Pause) yield step
+      else
+        for (const row of step) {
+          yield [row]
+          if (x.sliceOver()) yield SLICE_OVER
+        }
+    }
+  },
+})
 
 /** Batches cut so that working one off takes no longer than a stretch should. */
 export class Bites {

@@ -141,8 +141,9 @@ export function sliceOver(): boolean {
   if (passed > LONG_MS) stride = 1
   else if (passed < SHORT_MS && stride < CALLS_PER_LOOK) stride *= 2
   lastLook = now
-  callsLeft = stride
+  // The next one hears it too: this may be a function's query, which cannot stop.
   if (now > sliceEnds) return true
+  callsLeft = stride
   if (now <= shareEnds || now < nextAsk) return false
   if (arrived()) return true
   nextAsk = now + ASK_MS

@@ -12,6 +12,8 @@ import { compileRow, compileValue } from '../expression/compile.ts'
 import { type KeyColumn, type KeyTable, keyTable } from '../hashing.ts'
 import { batchBytes, hashMemoryBytes } from '../memory/memory.ts'
 import { BATCH_ROWS, type Execution, type MutableRow, type Operator, Pause, SLICE_OVER } from '../operator.ts'
+import { singly } from '../pace.ts'
+import { mayStop } from '../plan-walk.ts'
 import { isRunInVain } from '../rescan.ts'
 import { areAsSeen, seenOf, surroundingsOf } from '../surroundings.ts'
 import type { KeepInner, KeptInner } from './kept.ts'
@@ -37,8 +39,12 @@ export const probingEnv = (plan: Plan | undefined, env: CompileEnv): CompileEnv 
     ? { ...env, probing: plan }
     : env
 
+/** A batch's keys are computed without a pause. */
+const forKeys = (side: Operator, keys: HashJoin['outerKeys'], env: CompileEnv): Operator =>
+  keys.some((key) => mayStop(key, env.catalog)) ? singly(side) : side
+
 export function compileHashJoin(plan: HashJoin, env: CompileEnv): Operator {
-  const outer = env.compilePlan(plan.outer, probingEnv(plan, env))
+  const outer = forKeys(env.compilePlan(plan.outer, probingEnv(plan, env)), plan.outerKeys, env)
   const keep = keepHashed(plan, env)
   return {
     *run(x) {
@@ -59,7 +65,7 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
 }
 
 function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
-  const inner = env.compilePlan(plan.inner, env)
+  const inner = forKeys(env.compilePlan(plan.inner, env), plan.innerKeys, env)
   const outerKey = joinKey(plan.outerKeys, env)
   const innerKey = joinKey(plan.innerKeys, env)
   const { single } = innerKey

@@ -26,6 +26,7 @@ import {
   type Step,
   type Steps,
 } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
 import { compileKept } from '../rescan.ts'
 import { compileFirstPartners } from './first-partners.ts'
@@ -104,6 +105,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
   /** Without `given`, the inner side is read when the first outer row has come. */
   function* kept(x: Execution, outerSteps: Iterable<Step>, given?: RowStore): Steps {
     const matches = on.bind(x)
+    const pace = plan.on !== undefined && mayStop(plan.on, env.catalog) ? new Pace(x) : undefined
     let store = given
     let matched: Uint8Array | undefined
     const marks = join === 'right' || join === 'full'
@@ -122,6 +124,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
         scan: for (const batch of store.batches()) {
           for (const innerRow of batch) {
             at++
+            if (pace?.over()) yield SLICE_OVER
             if (!matches(row, innerRow)) continue
             found = true
             if (outerOnly) break scan

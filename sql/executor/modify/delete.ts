@@ -16,7 +16,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { stopOf } from '../pace.ts'
+import { Pace, stopOf } from '../pace.ts'
 import { bindPlaces, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { CHANGED, isDone } from './modify-rows.ts'
@@ -81,6 +81,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
   // How far the statement itself has written: functions that it calls may have changed its rows meanwhile.
   let { written } = x.txn
   let hasOthers = false
+  const pace = new Pace(x)
   for (const step of target.run(x)) {
     if (step instanceof Pause) {
       yield step
@@ -123,6 +124,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
       if (from === undefined) continue
       if (!hasOthers) written = x.txn.written
       x.affected++
+      if (step.length > 1 && pace.over()) yield SLICE_OVER
       if (output === undefined) continue
       let returned: MutableRow | undefined
       while ((returned = output(from)) === undefined) yield stopOf(x)

@@ -30,7 +30,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { Pace, repeatable, stopOf } from '../pace.ts'
+import { Pace, repeatable, singly, stopOf } from '../pace.ts'
 import { expressionsOf } from '../plan-walk.ts'
 import { compileAssignments } from './assignments.ts'
 import type { ExclusionRun } from './exclusion.ts'
@@ -71,6 +71,7 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
     plan,
     env,
     table,
+    // RETURNING is computed when a batch is written, and a function in it must not see the rows behind its own.
     input: plan.returning?.some((e) => goesRowByRow(e, env)) ? singly(input) : input,
     returning: plan.returning && compileReturning(plan.returning, env),
     upsert:
@@ -89,13 +90,6 @@ export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
     },
   }
 }
-
-/** RETURNING is computed when a batch is written, and a function in it must not see the rows behind its own. */
-const singly = (input: Operator): Operator => ({
-  *run(x) {
-    for (const step of input.run(x)) yield* step instanceof Pause ? [step] : step.map((row) => [row])
-  },
-})
 
 function* inserted(insert: Insert, x: Execution): Steps {
   const { plan, table } = insert
@@ -131,6 +125,7 @@ function* inserted(insert: Insert, x: Execution): Steps {
         const returned = returning(versions === undefined ? row : [...versions[out.length]!, ...row])
         if (returned === undefined) yield stopOf(x)
         else out.push(returned)
+        if (returned !== undefined && out.length < kept.length && x.sliceOver()) yield SLICE_OVER
       }
       yield out
     }
@@ -160,6 +155,11 @@ export function* insertRows(
   let free = freeSpan(run, given, x)
   let { written } = x.txn
   for (let i = 0; i < given.length; i++) {
+    if (i > 0 && x.sliceOver()) {
+      yield SLICE_OVER
+      free = freeSpan(run, given.slice(i), x)
+      written = x.txn.written
+    }
     if (progress !== undefined) progress.at = i
     const steps = triggers.before('insert', undefined, given[i]!)
     let step = steps.next()
@@ -206,7 +206,9 @@ function* routeRows(
   const places: Destination[] = []
   // What is wrong with a row is told when those before it are written.
   let failed: { readonly error: unknown } | undefined
+  const pace = new Pace(x)
   for (let i = 0; i < given.length && failed === undefined; i++) {
+    if (i > 0 && pace.over()) yield SLICE_OVER
     try {
       run.checkBound(given[i]!)
       places.push(router.find(given[i]!))
@@ -215,6 +217,7 @@ function* routeRows(
     }
   }
   for (let from = 0, next = 0; from < places.length; from = next) {
+    if (from > 0 && x.sliceOver()) yield SLICE_OVER
     const to = places[from]!
     const rows: RowBatch = []
     for (; places[next] === to; next++) rows.push(to.inside(given[next]!))
@@ -229,6 +232,9 @@ function* routeRows(
   if (progress !== undefined) progress.at = places.length
   throw failed.error
 }
+
+/** A pause costs a batch another look at its span. It is made only for slow rows: a check or a policy may run queries. */
+const WHOLE_BATCH_MS = 10
 
 function* writeRows(
   run: TableRun,
@@ -249,7 +255,13 @@ function* writeRows(
     }
     isNew = ascending && !x.txn.anyIn({ from: keys[0]!, to: successor(keys[keys.length - 1]!) })
   }
+  const pace = new Pace(x)
+  const wholeUntil = rows.length > 1 ? performance.now() + WHOLE_BATCH_MS : 0
   for (let i = 0; i < rows.length; i++) {
+    if (i > 0 && pace.over() && performance.now() > wholeUntil) {
+      yield SLICE_OVER
+      isNew &&= !x.txn.anyIn({ from: keys[i]!, to: successor(keys.at(-1)!) })
+    }
     if (progress !== undefined) progress.at = i
     const row = rows[i]!
     run.prepare(row, 'inserted', routed)

@@ -83,6 +83,7 @@ function* changed(change: ViewChange, x: Execution): Steps {
       if (made === undefined) continue
       check?.(made)
       x.affected++
+      if (x.sliceOver()) yield SLICE_OVER
       if (returning === undefined) continue
       const whole = operation === 'insert' ? made : [...made, ...row.slice(width)]
       let returned: MutableRow | undefined

@@ -5,6 +5,7 @@
  *     CREATE INDEX                    buildIndex(x, env, table, index)
  *     ALTER TABLE … TYPE, ADD PRIMARY KEY, …   rewriteTable(x, env, from, to, row); then buildIndex for each index of `to`
  */
+
 import type { Key } from '../../../storage/keys/brand.ts'
 import { PAGE_HEADER_BYTES, type Page } from '../../../storage/kv/kv.ts'
 import { SortedRuns } from '../../access/index-build.ts'
@@ -17,6 +18,7 @@ import { sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, type MutableRow, type Pause, SLICE_OVER } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { ExclusionRun } from './exclusion.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { IndexRun, TableRun } from './modify-rows.ts'
@@ -52,10 +54,12 @@ export function* buildIndex(
   const seen = late ? new Set<Key>() : undefined
   const read = partialRowReader(layoutOf(table, x.catalog), run.writer.attributes)
   const asBytes = !late && run.writer.vector === undefined && run.writer.terms === undefined
+  const pace = new Pace(x)
   for (const page of newestPages(x, table)) {
     const { buffer, bytes } = page
     const view = viewOf(buffer)
     for (let o = 0; o < bytes; ) {
+      if (pace.over()) yield SLICE_OVER
       const from = o + PAGE_HEADER_BYTES
       const at = from + view.getUint32(o, true)
       o = at + view.getUint32(o + 4, true)
@@ -103,6 +107,7 @@ export function* packRows(
   const prefix = rowPrefix(x.catalog.databaseOid, table)
   const packs = new PackRun(x.txn, x.catalog.databaseOid, run.writer.relation)
   const read = partialRowReader(layoutOf(table, x.catalog), run.writer.attributes)
+  const pace = new Pace(x)
   let next: Key | undefined
   for (const { buffer, bytes } of newestPages(x, table, start)) {
     if (bytes > 0 && packs.full) {
@@ -114,6 +119,7 @@ export function* packRows(
       const at = from + buffer.readUInt32LE(o)
       o = at + buffer.readUInt32LE(o + 4)
       packs.add(buffer.latin1Slice(from + prefix.length, at), run.terms(read(buffer, at)))
+      if (pace.over()) yield SLICE_OVER
     }
     if (x.sliceOver()) yield SLICE_OVER
   }
@@ -209,6 +215,7 @@ export function* rewriteTable(
   })
   const copy = createByteWriter(1024)
   const read = convert === undefined && isSameLayout(from, to) ? checkedColumns(target, to, x) : undefined
+  const pace = new Pace(x)
   let count = 0
   for (const page of newestPages(x, from)) {
     const { buffer, bytes } = page
@@ -226,6 +233,7 @@ export function* rewriteTable(
         count++
         continue
       }
+      if (pace.over()) yield SLICE_OVER
       const next = row(source.read(buffer, at))
       run.prepare(next)
       const key = run.newKey(next)

@@ -207,8 +207,10 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
     *run(x) {
       const bound = levels.map((level) => level.map((open) => open(x)))
       const final = project.bind(x)
+      const pace = new Pace(x)
       let out: RowBatch = []
       function* expand(row: Row, depth: number): Generator<RowBatch | Pause, void, undefined> {
+        if (pace.over()) yield SLICE_OVER
         const level = bound[depth]
         if (level === undefined) {
           out.push(final(row))

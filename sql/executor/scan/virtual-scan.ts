@@ -14,11 +14,14 @@ import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { BATCH_ROWS, type Operator, type RowBatch, SLICE_OVER } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { subscriptionRows } from './subscription-rows.ts'
 
 type VirtualScan = Extract<Plan, { kind: 'virtual-scan' }>
 
 const TABLE_OID = -6
+/** So few are not worth a look at the clock. */
+const LOOKED_UP_ROWS = 8
 /** The xmin of catalog rows. Its age() is always 0, so tools that ask for what has changed lately miss nothing. */
 const AGELESS = 3
 /** The session's context. Without a session there are catalogs, and no sequences. */
@@ -58,9 +61,10 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
       let out: RowBatch = []
       const stored = STORED[plan.table]
       const rows = stored?.(x.txn, x.catalog) ?? x.catalog.virtualRows(plan.table, virtualContext(x.context), lookup)
+      const pace = new Pace(x)
       let place = 0
       for (const full of rows) {
-        place++
+        if (++place > LOOKED_UP_ROWS && pace.over()) yield SLICE_OVER
         const row = new Array<Value>(wanted.length)
         for (let i = 0; i < wanted.length; i++) row[i] = wanted[i]!(full, place)
         if (!holds(row)) continue

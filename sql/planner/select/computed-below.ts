@@ -10,7 +10,7 @@ import { typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
-import { isVolatile } from '../conditions.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
 import { infoOf } from '../layout.ts'
 import type { Level } from '../level.ts'
 import type { Path } from '../path.ts'
@@ -69,10 +69,16 @@ export class ComputedBelow {
 /** Of reading some thousand rows. */
 const LONG_COST = 100
 
-function mayTakeLong({ shared }: Level, e: Expression): boolean {
+function mayTakeLong(level: Level, e: Expression): boolean {
   return some(e, (node) => {
     if (node.kind === 'subplan') return node.params.length > 0 && node.plan.estimate.totalCost > LONG_COST
-    const called = node.kind === 'call' ? shared.catalog.function(node.function) : undefined
-    return called?.body !== undefined && called.oid >= FIRST_USER_OID
+    return isUsersCall(level, node)
   })
 }
+
+/** The same for a key of a sort. */
+export const isLongKey = (level: Level, e: Expression): boolean =>
+  some(e, (node) => isUsersCall(level, node) && relationsIn(node).size > 0)
+
+const isUsersCall = ({ shared }: Level, e: Expression): boolean =>
+  e.kind === 'call' && e.function >= FIRST_USER_OID && shared.catalog.function(e.function)?.body !== undefined

@@ -41,6 +41,7 @@ import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
+import { isLongKey } from './computed-below.ts'
 import { withoutConstantKeys } from './constant-keys.ts'
 import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct, withDistinctByKey } from './distinct.ts'
 import {
@@ -312,7 +313,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     !sortedBy.some(containsSet) &&
     (spreadsLast || callsVolatile(level, visible))
   )
-    path = sortPath(level, withKeys(level, path, sortedBy), order, undefined, undefined, spreadsLast)
+    path = sortPath(level, withKeys(level, path, order), order, undefined, undefined, spreadsLast)
   if (query.hasSetReturning || query.distinct.kind !== 'none') {
     // Sets and DISTINCT work on the targets' values; what is sorted by is among them. A key of GROUP BY that is not
     // selected must not tell rows apart.
@@ -327,7 +328,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
     level.outputOrder = outputOrder(path, visible)
     return named(path.plan, visible)
   }
-  if (query.rowLocks.length === 0) path = withKeys(level, path, sortedBy)
+  if (query.rowLocks.length === 0) path = withKeys(level, path, order)
   path = sortPath(
     level,
     path,
@@ -468,10 +469,12 @@ const isGrouped = (query: Query): boolean =>
 const isPlainRows = (query: Query): boolean =>
   query.windows.length === 0 && query.distinct.kind === 'none' && !query.hasSetReturning
 
-/** Keys that are volatile or subqueries join the row, so that each has one value for sorting, comparing and showing. */
-function withKeys(level: Level, path: Path, keys: readonly Expression[]): Path {
+/** Keys that are volatile or subqueries join the row, so that each has one value for sorting, comparing and showing. So do long ones. */
+function withKeys(level: Level, path: Path, order: readonly Order[]): Path {
   const added: Expression[] = []
-  for (const key of keys) if (path.layout.find(key) < 0 && isVolatile(level, key)) addOnce(added, key)
+  const isLong = (key: Expression): boolean => isLongKey(level, key) && !satisfies(path.order, order)
+  for (const { expression: key } of order)
+    if (path.layout.find(key) < 0 && (isVolatile(level, key) || isLong(key))) addOnce(added, key)
   const targets = [...path.layout.entries, ...added].map((expression) => ({ expression }))
   return added.length === 0 ? path : targetPath(level, path, targets, false)
 }

@@ -9,7 +9,7 @@ import { COST } from '../estimate.ts'
 import type { JoinContext } from '../join/join-pair.ts'
 import { costOf, type Order, type Path, pathOf, rowsOf } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
-import { ComputedBelow } from './computed-below.ts'
+import { ComputedBelow, isLongKey } from './computed-below.ts'
 import { groupTop } from './group-top.ts'
 import { groupCount } from './grouping.ts'
 import { sortPath } from './order.ts'
@@ -97,12 +97,12 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
   )
 }
 
-/** The sort and the window must see the same value of a key such as random(): it becomes a column. */
+/** The sort and the window must see the same value of a key such as random(): it becomes a column. So does a long one. */
 function withVolatileKeys({ level }: JoinContext, path: Path, order: readonly Order[]): Path {
   const { plan, layout } = path
   const keys = order
     .map((key) => key.expression)
-    .filter((e) => layout.find(e) < 0 && !isRepeatable(level.shared.catalog, e))
+    .filter((e) => layout.find(e) < 0 && (!isRepeatable(level.shared.catalog, e) || isLongKey(level, e)))
   if (keys.length === 0) return path
   const entries = [...layout.entries, ...keys]
   const node = { kind: 'project', input: plan, targets: entries.map((e) => level.lower(e, layout)) } as const
