@@ -11,6 +11,7 @@
  * They run one after the other (executor/with.ts), and what a value is computed from is computed for each action that names it, as in
  * PostgreSQL (manual, chapter 41).
  */
+
 import type {
   DeleteStmt,
   InsertStmt,
@@ -22,6 +23,7 @@ import type {
   UpdateStmt,
 } from '@pgsql/types'
 import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import { ruledConflict } from '../../catalog/descriptors/rules.ts'
 import { triggerCondition } from '../../catalog/print/trigger-text.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -88,8 +90,7 @@ export function withRules(
   if (table === undefined) return undefined
   const rules = written.has(body) ? [] : rulesOf(b, table, event)
   if (rules.length === 0 && !hasRulesBeneath(b, table, event)) return undefined
-  if (rules.length > 0 && (body as InsertStmt).onConflictClause !== undefined)
-    throw sqlError('0A000', 'INSERT with ON CONFLICT clause cannot be used with table that has INSERT or UPDATE rules')
+  if (rules.length > 0 && (body as InsertStmt).onConflictClause !== undefined) throw ruledConflict()
   const wanted = b.viewAccesses.length
   const asWritten = checkedApart(b, (own) => plain(own, parent, node))
   const free = unchecked(b)

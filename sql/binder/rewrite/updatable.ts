@@ -5,8 +5,10 @@
  *     view v = select id, upper(s) as u from t where id > 0
  *     update v set id = 5 where u = 'X'    →    update t set id = 5 where id > 0 and upper(s) = 'X'
  */
+
 import { oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
+import { firingRules, replacesAll } from '../../catalog/descriptors/rules.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Modify, OnConflict, Query, Relation, Target } from '../../plan/query.ts'
@@ -93,16 +95,11 @@ export const hasInstead = (view: RelationRow, command: Query['command']): boolea
   ) === true
 
 export const rulesOf = (b: BindContext, row: RelationRow, command: Query['command']): readonly RuleRow[] =>
-  row.rules?.filter(
-    (rule) =>
-      rule.event === command &&
-      b.typeContext.settings.isReplaying !== true &&
-      (b.typeContext.settings.isReplica === true ? 'RA' : 'OA').includes(rule.enabled),
-  ) ?? []
+  firingRules(row, command, b.typeContext.settings)
 
 /** Whether a rule does something else in place of every such change. */
 export const isReplaced = (b: BindContext, view: RelationRow, command: Query['command']): boolean =>
-  rulesOf(b, view, command).some((rule) => rule.instead && rule.when === undefined)
+  rulesOf(b, view, command).some(replacesAll)
 
 /** The change moved to the table under the view it names; as it is when it names a table, or a view with triggers or rules of its own. */
 export function throughViews(b: BindContext, query: Query): Query {

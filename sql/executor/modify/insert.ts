@@ -12,6 +12,7 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import { successor } from '../../../storage/keys/map.ts'
 import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { firingRules, replacesAll, ruledConflict } from '../../catalog/descriptors/rules.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import { indexLine } from '../../catalog/partitions/partitions.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -331,6 +332,8 @@ class Conflicts {
   readonly #values: ((row: Row) => MutableRow) | undefined
   /** By the columns that DO UPDATE names, whatever it gives them. */
   readonly #strength: LockStrength
+  /** A rule takes the place of every UPDATE, as in a table that is only added to. */
+  readonly #isRuledOut: boolean
 
   constructor(insert: Insert, run: TableRun, place: Destination | undefined, x: Execution) {
     const { conflict } = insert.plan
@@ -339,6 +342,7 @@ class Conflicts {
     const asked = (oid: Oid) =>
       conflict.indexes.length === 0 || indexLine(catalog, oid).some((index) => conflict.indexes.includes(index))
     this.#run = run
+    this.#isRuledOut = firingRules(insert.table, 'update', x.context.settings).some(replacesAll)
     this.#place = place
     this.#readsVersion = insert.plan.versions === true
     this.#x = x
@@ -370,13 +374,12 @@ class Conflicts {
       const row =
         triggers?.changesRows('insert') === true ? yield* triggers.before('insert', undefined, offered) : offered
       if (row === undefined) continue
-      this.#run.prepare(row, 'proposed')
+      this.#run.prepare(row, 'inserted')
       const key = this.#run.newKey(row)
       for (;;) {
         const other = yield* this.#conflicting(row, key)
         if (other === undefined) {
           if (!(yield* this.#inserted(row, key))) continue
-          this.#run.checkViews?.(row)
           kept.push(row)
           break
         }
@@ -524,6 +527,7 @@ class Conflicts {
       while ((holds = repeatable(this.#x, this.#where, both)) === undefined) yield stopOf(this.#x)
       if (!holds) return undefined
     }
+    if (this.#isRuledOut) throw ruledConflict()
     let next: MutableRow | undefined
     while ((next = repeatable(this.#x, this.#values!, both)) === undefined) yield stopOf(this.#x)
     if (txn.hasWrittenSince(key, written)) throw changedByTrigger('update')

@@ -265,6 +265,8 @@ export class TableRun {
   key = '' as Key
   /** WITH CHECK OPTION of the views that the statement names: throws 44000. */
   checkViews: ((row: Row) => void) | undefined
+  /** Of the row that was prepared last. They are asked once it is written: their functions may look it up. */
+  #asksViews = false
   /** Row-level security, where policies hold for whoever changes rows. */
   askPolicies: AskPolicies | undefined
   readonly triggers: TriggerRun | undefined
@@ -329,13 +331,13 @@ export class TableRun {
 
   /**
    * Fills in generated columns and checks what the row alone must satisfy: 42501, 23502, 23514. `by`: what a statement does
-   * with it; policies do not hold for foreign keys' actions, nor views' checks for what ON CONFLICT may leave out.
+   * with it; neither policies nor views' checks hold for foreign keys' actions.
    * `routed`: its key has led it here.
    */
-  prepare(row: MutableRow, by?: 'inserted' | 'proposed' | 'updated', routed = false, update?: Updating): void {
+  prepare(row: MutableRow, by?: 'inserted' | 'updated', routed = false, update?: Updating): void {
     const { notNull, checks } = this.writer
     this.generate(row, update)
-    if (by !== undefined) this.askPolicies?.(by === 'proposed' ? 'inserted' : by, row)
+    if (by !== undefined) this.askPolicies?.(by, row)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!
       if (row[position] === null)
@@ -346,7 +348,7 @@ export class TableRun {
         throw checkViolation(this.#x.catalog, this.writer.table, checks[i]!.constraint, row, this.#x.context)
     }
     if (!routed) this.checkBound(row)
-    if (by !== undefined && by !== 'proposed') this.checkViews?.(row)
+    this.#asksViews = by !== undefined
   }
 
   /** Whether the row belongs to this partition. */
@@ -407,6 +409,7 @@ export class TableRun {
     this.#queue.versions?.push(this.versionAt(key))
     if (this.triggers?.readsVersions === true) this.triggers.versions = { old: undefined, new: this.versionAt(key) }
     if (this.#watched) this.#queue.inserted(this.writer, key, row)
+    if (this.#asksViews) this.checkViews?.(row)
     return undefined
   }
 
@@ -612,6 +615,7 @@ export class TableRun {
     if (this.triggers?.readsVersions === true)
       this.triggers.versions = { old: this.triggers.versions?.old, new: this.versionAt(newKey) }
     if (this.#watched) this.#queue.updated(this.writer, old, newKey, row, this.#isOwn)
+    if (this.#asksViews) this.checkViews?.(row)
     return undefined
   }
 
