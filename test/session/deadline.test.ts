@@ -89,3 +89,17 @@ test.each(['select 1', 'select pg_sleep(0.01)'])('DDL that goes on right after t
   await Promise.all([making, other])
   expect(sink.tags).toEqual(['SELECT 1'])
 })
+
+test.each([
+  ['Hash Full', 'full', 'mergejoin'],
+  ['Merge', 'inner', 'hashjoin'],
+])('it is heard between the pairs that a %s Join rejects', async (kind, join, other) => {
+  const side = '(select n / 1000 as k, n from generate_series(1, 300) n order by 1, 2 offset 0)'
+  // The last pair would fail, in the same batch.
+  const text = `select count(*) from ${side} a ${join} join ${side} b
+    on a.k = b.k and md5(repeat('x', 10000 + 1 / (600 - a.n - b.n))) = ''`
+  await db.ask(`set enable_${other} = off; set enable_nestloop = off`, kind)
+  expect(await db.ask(`explain ${text}`, kind)).toContain(`${kind} Join`)
+  await db.ask('set statement_timeout = 200', kind)
+  expect(await db.ask(text, kind)).toContain('57014')
+})

@@ -17,6 +17,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { isOrderedByNumber, rowOrder } from '../sort/order.ts'
 import { joinKey } from './hash-join.ts'
 import { rowJoiner } from './join-row.ts'
@@ -107,6 +108,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
       const inner = new Cursor(innerInput.run(x), innerKeys.bind(x))
       let out: RowBatch = []
       let full = 1
+      const pace = new Pace(x)
       /** Inner rows of one key, and which of them found a partner. */
       const group: MutableRow[] = []
       let members = 0
@@ -145,6 +147,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
           let any = false
           if (!isNull) {
             for (let i = 0; i < members; i++) {
+              if (pace.over()) yield SLICE_OVER
               if (matches !== undefined && !matches(row, group[i]!)) continue
               any = true
               if (outerOnly) break

@@ -21,6 +21,7 @@ import {
   type Step,
   type Steps,
 } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { inBatches } from '../simple.ts'
 import { rowJoiner } from './join-row.ts'
 import type { Partners } from './kept.ts'
@@ -118,6 +119,7 @@ export function compileProbe(plan: HashJoin, env: CompileEnv): Probe {
     const matched = keepsInner ? new Uint8Array(rows.length) : undefined
     let out: RowBatch = []
     let full = 1
+    const pace = new Pace(x)
     for (const step of outerSteps) {
       if (step instanceof Pause) {
         yield step
@@ -131,7 +133,10 @@ export function compileProbe(plan: HashJoin, env: CompileEnv): Probe {
           const end = offsets === undefined ? id + 1 : offsets[id + 1]!
           for (let at = offsets === undefined ? id : offsets[id]!; at < end; at++) {
             const innerRow = rows[at]!
-            if (matches !== undefined && !matches(row, innerRow)) continue
+            if (matches !== undefined) {
+              if (pace.over()) yield SLICE_OVER
+              if (!matches(row, innerRow)) continue
+            }
             found = true
             if (outerOnly) break
             if (matched !== undefined) matched[at] = 1
