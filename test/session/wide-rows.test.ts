@@ -153,3 +153,10 @@ test('documents that come one by one are weighed', async () => {
   expect(await answer('fetch prior from single')).toHaveLength(LENGTH)
   await client.query('rollback')
 }, 120_000)
+
+test("a window's results may together be larger than the heap", async () => {
+  const rows = `select g, array_agg(g) over (order by g) as so_far, array_agg(g) filter (where g % 3 = 0) over (order by g) as thirds,
+    rank() over (order by g) from generate_series(1, 12000) g`
+  const isRight = 'so_far[g] = rank and cardinality(so_far) = g and coalesce(cardinality(thirds), 0) = g / 3'
+  expect(await answer(`select count(*)::int from (${rows}) rows where ${isRight}`)).toBe(12_000)
+}, 60_000)

@@ -12,7 +12,7 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { rowWidener } from '../join/join-row.ts'
 import { nulls } from '../join/nested-loop.ts'
-import { Memory, outgrowsHeap, ownBytes } from '../memory/memory.ts'
+import { BATCH_BYTES, heldBytes, Memory, outgrowsHeap, ownBytes } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
   type Execution,
@@ -23,6 +23,7 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
+import { Pace } from '../pace.ts'
 import { sameRows } from '../same.ts'
 import { plainAggregate } from './accumulate.ts'
 import {
@@ -38,8 +39,8 @@ import {
 import { Passengers, passengerColumns } from './passengers.ts'
 
 type Call = WindowPlan['calls'][number]
-/** One call's value for each row. */
-type Column = (stretch: Stretch, frames: () => Frames) => Generator<Pause, Value[], undefined>
+/** Fills in one call's value for each row. Where they weigh much, it yields how many are ready, for those to be handed on first. */
+type Column = (stretch: Stretch, frames: () => Frames, results: Value[]) => Generator<Pause | number, void, undefined>
 
 /** Steps between two looks at the time slice, less one: a mask. */
 const STEPS = 1023
@@ -74,12 +75,22 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       function* withResults(rows: readonly MutableRow[], partitionStart: readonly number[]): Steps {
         const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
         let made: Frames | undefined
-        const results: Value[][] = []
-        for (const column of columns) results.push(yield* column(stretch, () => (made ??= framesOf(stretch))))
-        for (let from = 0; from < rows.length; from += BATCH_ROWS) {
+        const results = columns.map(() => nulls(rows.length))
+        const filling = columns.map((column, k) => column(stretch, () => (made ??= framesOf(stretch)), results[k]!))
+        const ready = columns.map(() => 0)
+        for (let from = 0; from < rows.length; ) {
+          for (let k = 0; k < filling.length; k++) {
+            while (ready[k] === from) {
+              const { value } = filling[k]!.next()
+              if (value instanceof Pause) yield value
+              else ready[k] = value ?? rows.length
+            }
+          }
           if (x.sliceOver()) yield SLICE_OVER
-          if (passengers === undefined) yield batchAt(rows, results, from)
-          else yield* passengers.restore(batchAt(rows, results, from))
+          const batch = takeBatch(rows, results, from, Math.min(rows.length, from + BATCH_ROWS, ...ready))
+          from += batch.length
+          if (passengers === undefined) yield batch
+          else yield* passengers.restore(batch)
         }
       }
       /** Of the partition that may go on. */
@@ -116,10 +127,10 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
     },
   }
 
-  function batchAt(rows: readonly MutableRow[], results: readonly Value[][], from: number): RowBatch {
+  function takeBatch(rows: readonly MutableRow[], results: readonly Value[][], from: number, to: number): RowBatch {
     const batch: RowBatch = []
-    const to = Math.min(rows.length, from + BATCH_ROWS)
     for (let i = from; i < to; i++) batch.push(widened(rows[i]!, results, i))
+    for (const column of results) column.fill(null, from, to)
     return batch
   }
 }
@@ -167,20 +178,19 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
   const first = compileValue(call.args[0] ?? { kind: 'const', value: null, type: call.type, typmod: -1 }, env)
   const filter = compilePredicate(call.filter, env)
   const { strict } = aggregate
-  const growing = plan.start.kind === 'unbounded-preceding' && plan.exclude === 'none'
   return (x) => {
     const body = aggregate.make(x.context)
     const argsOf = args.bind(x)
     const only = first.bind(x)
     const holds = filter.bind(x)
+    const pace = new Pace(x)
     const inputOf = (row: Row): unknown => {
       if (!holds(row)) return undefined
       const input = single ? only(row) : argsOf(row)
       return strict && (single ? input === null : (input as Row).includes(null)) ? undefined : input
     }
     // No frame reaches into another partition, so each one's first is computed anew.
-    return function* (stretch, framesOf) {
-      let steps = 0
+    return function* (stretch, framesOf, results) {
       const { rows } = stretch
       const frames = framesOf()
       // Each row's arguments once (a single one bare); undefined: the row takes no part.
@@ -198,54 +208,49 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
         if (values !== undefined) state = body.step(state, ...(values as Value[]))
       }
       const step = single ? stepOne : stepMany
-      const results = nulls(rows.length)
-      let state = body.init()
-      if (plan.exclude !== 'none') {
-        for (let i = 0; i < rows.length; i++) {
-          state = body.init()
-          for (const at of framePositions(plan, stretch, frames, i)) {
-            step(at)
-            if ((++steps & STEPS) === 0 && x.sliceOver()) yield SLICE_OVER
-          }
-          if ((i & 63) === 0 && x.sliceOver()) yield SLICE_OVER
-          results[i] = body.final(state)
-        }
-        return results
-      }
       const inverse = body.inverse?.bind(body)
+      const excludes = plan.exclude !== 'none'
+      let state = body.init()
+      let result: Value = null
+      let bytes = 0
       let start = 0
       let end = 0
       for (let i = 0; i < rows.length; i++) {
         const from = frames.start[i]!
         const to = frames.end[i]!
-        if (i > 0 && from === start && to === end) {
-          results[i] = results[i - 1]!
-          continue
-        }
-        const anew =
-          i === 0 || from >= end || (from > start && inverse === undefined) || (!growing && (from < start || to < end))
-        if (anew) {
+        if (excludes) {
           state = body.init()
-          for (let at = from; at < to; at++) {
+          for (const at of framePositions(plan, stretch, frames, i)) {
             step(at)
-            if ((++steps & STEPS) === 0 && x.sliceOver()) yield SLICE_OVER
+            if (pace.over()) yield SLICE_OVER
           }
+        } else if (i > 0 && from === start && to === end) {
+          results[i] = result
+          continue
         } else {
-          for (let at = start; at < from; at++) {
+          const anew = from >= end || (from > start && inverse === undefined) || from < start || to < end
+          for (let at = start; at < from && !anew; at++) {
             const values = inputs[at]
-            if (values !== undefined)
-              state = single ? inverse!(state, values as Value) : inverse!(state, ...(values as Value[]))
+            if (values === undefined) continue
+            state = single ? inverse!(state, values as Value) : inverse!(state, ...(values as Value[]))
+            if (pace.over()) yield SLICE_OVER
           }
-          for (let at = end; at < to; at++) {
+          if (anew) state = body.init()
+          for (let at = anew ? from : end; at < to; at++) {
             step(at)
-            if ((++steps & STEPS) === 0 && x.sliceOver()) yield SLICE_OVER
+            if (pace.over()) yield SLICE_OVER
           }
         }
         start = from
         end = to
-        results[i] = body.final(state)
+        results[i] = result = body.final(state)
+        bytes += heldBytes(result)
+        if (bytes > BATCH_BYTES) {
+          bytes = 0
+          yield i + 1
+        }
+        if (pace.over()) yield SLICE_OVER
       }
-      return results
     }
   }
 }
@@ -267,10 +272,9 @@ function compileWindowFunction(plan: WindowPlan, call: Call, env: CompileEnv): (
   return (x) => {
     if (body === undefined) throw notSupported(`window function ${row?.name ?? call.function}`)
     const bound = args.map((arg) => arg.bind(x))
-    return function* (stretch, frames) {
+    return function* (stretch, frames, results) {
       const { rows, partitionStart } = stretch
       const arg = (index: number, at: number): Value => bound[index]!(rows[at]!)
-      const results = nulls(rows.length)
       for (let at = 0; at < partitionStart.length - 1; at++) {
         const p = partitionAt(stretch, at)
         const resultOf = body({ plan, p, frames, arg })
@@ -279,7 +283,6 @@ function compileWindowFunction(plan: WindowPlan, call: Call, env: CompileEnv): (
           if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
         }
       }
-      return results
     }
   }
 }

@@ -85,7 +85,7 @@ export const batchBytes = (batch: RowBatch): number =>
     (batch.length > 1 ? isHeapTight() : isHeapScarce()) ? ownBytes(batch) : 0,
   )
 
-const BATCH_BYTES = 4 << 20
+export const BATCH_BYTES = 4 << 20
 /** Whether a batch in the making is to be handed on: it has `rows`, or too many that are as wide as its last. */
 export const isFull = (batch: RowBatch, rows: number): boolean =>
   batch.length >= rows ||
