@@ -661,7 +661,7 @@ export interface AggregateDefinition extends Transitions {
   readonly combine?: Oid
   readonly serialize?: Oid
   readonly deserialize?: Oid
-  /** Kept for dumps too: a frame that moves is computed anew. */
+  /** For window frames whose start moves. */
   readonly moving?: Transitions & { readonly inverse: Oid }
 }
 

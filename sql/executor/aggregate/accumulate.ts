@@ -30,6 +30,7 @@ export interface Accumulator {
   init(): unknown
   step(state: unknown, ...args: Value[]): unknown
   final(state: unknown): Value
+  /** Undefined: this row cannot be taken out. */
   inverse?(state: unknown, ...args: Value[]): unknown
 }
 
@@ -56,6 +57,8 @@ export interface AggregateCall {
   readonly args: readonly Expression[]
   readonly type: AggregateOfPlan['type']
   readonly variadic?: boolean
+  /** Over a frame that rows leave again. */
+  readonly isMoving?: boolean
 }
 
 /** min and max of text and its arrays under another order than that of bytes. */

@@ -9,7 +9,7 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { aggregatesEndingWith } from '../../catalog/builtin/builtin.ts'
-import type { AggregateDefinition, Catalog } from '../../catalog/catalog.ts'
+import type { AggregateDefinition, Catalog, Transitions } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import { CONFLICT, commonCollation, isCollatable } from '../../plan/collation.ts'
@@ -27,10 +27,39 @@ export function definedAggregate(
   call: AggregateCall,
 ): { readonly strict: boolean; readonly counts: boolean; make(context: CallContext): Accumulator } {
   const types = call.args.map((arg) => arg.type)
+  const { moving } = definition
+  if (call.isMoving && moving?.finalModifies === 'r' && moving.stateType !== OID.internal) {
+    const stepping = (step: Oid, context: CallContext) =>
+      accumulator(catalog, { ...moving, step, directArgs: 0 }, call, types, types, context)
+    return {
+      strict: catalog.function(moving.step)!.strict,
+      counts: false,
+      make: (context) => reversible(stepping(moving.step, context), stepping(moving.inverse, context)),
+    }
+  }
   return {
     strict: false,
     counts: false,
     make: (context) => accumulator(catalog, definition, call, types, types, context),
+  }
+}
+
+/** MSFUNC and MINVFUNC (38.12.1). The latter gives up by answering NULL, and is not asked about the last row in a state. */
+function reversible(forward: Accumulator, backward: Accumulator): Accumulator {
+  interface State {
+    readonly inner: unknown
+    readonly rows: number
+  }
+  const init = (): State => ({ inner: forward.init(), rows: 0 })
+  return {
+    init,
+    step: ({ inner, rows }: State, ...args) => ({ inner: forward.step(inner, ...args), rows: rows + 1 }),
+    final: ({ inner }: State) => forward.final(inner),
+    inverse({ inner, rows }: State, ...args) {
+      if (rows === 1) return init()
+      const rest = inner === null ? null : backward.step(inner, ...args)
+      return rest === null ? undefined : { inner: rest, rows: rows - 1 }
+    },
   }
 }
 
@@ -110,7 +139,7 @@ const NOTHING = Symbol('no state yet')
 /** `types`: of the aggregate's arguments; `stepTypes`: of those that rows give. */
 function accumulator(
   catalog: Catalog,
-  definition: AggregateDefinition,
+  definition: Transitions & Pick<AggregateDefinition, 'directArgs'>,
   call: AggregateCall,
   types: readonly Oid[],
   stepTypes: readonly Oid[],

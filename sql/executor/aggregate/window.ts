@@ -8,6 +8,7 @@
 import { notSupported, sqlError } from '../../types/error.ts'
 import { heapBytesMax } from '../../types/heap.ts'
 import type { Int64, Row, Value } from '../../types/value.ts'
+import { isVolatileExpression } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
 import { rowWidener } from '../join/join-row.ts'
@@ -172,7 +173,10 @@ function* withPeers(
 }
 
 function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (x: Execution) => Column {
-  const aggregate = plainAggregate(call, env)
+  const isMoving =
+    plan.start.kind !== 'unbounded-preceding' &&
+    ![...call.args, call.filter].some((e) => e !== undefined && isVolatileExpression(e, env.catalog))
+  const aggregate = plainAggregate({ ...call, isMoving }, env)
   const args = compileRow(call.args, env)
   const single = call.args.length === 1
   const first = compileValue(call.args[0] ?? { kind: 'const', value: null, type: call.type, typmod: -1 }, env)
@@ -228,11 +232,12 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
           results[i] = result
           continue
         } else {
-          const anew = from >= end || (from > start && inverse === undefined) || from < start || to < end
+          let anew = from >= end || (from > start && inverse === undefined) || from < start || to < end
           for (let at = start; at < from && !anew; at++) {
             const values = inputs[at]
             if (values === undefined) continue
             state = single ? inverse!(state, values as Value) : inverse!(state, ...(values as Value[]))
+            anew = state === undefined
             if (pace.over()) yield SLICE_OVER
           }
           if (anew) state = body.init()
