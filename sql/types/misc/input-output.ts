@@ -39,7 +39,7 @@ function sent(type: Type, value: Value, context: TypeContext): Uint8Array {
 const UNDERSCORED =
   'bit cash circle cstring date box inet cidr interval json jsonb jsonpath line lseg macaddr macaddr8 numeric path pg_lsn ' +
   'pg_snapshot point poly time timestamp timestamptz timetz uuid varbit xml ' +
-  'hstore ltree lquery ltxtq'
+  'hstore ltree lquery ltxtq vector halfvec sparsevec'
 const JOINED =
   'bool bpchar bytea char cid float4 float8 int2 int2vector int4 int8 name oid oidvector regclass regcollation ' +
   'regconfig regdictionary regnamespace regoper regoperator regproc regprocedure regrole regtype text tid unknown ' +
