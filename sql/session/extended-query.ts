@@ -78,7 +78,7 @@ export class ExtendedQuery implements NamedQueries {
         let fields: readonly Field[] | undefined
         if (statement.isQuery) {
           this.#session.ensureTransaction()
-          fields = this.#prepareSettled(statement).fields
+          fields = this.#settled(prepareQuery(this.#session, statement, true)).fields
         }
         store(statement.isQuery ? statement : this.#withInnerTypes(statement), fields)
       }
@@ -107,11 +107,10 @@ export class ExtendedQuery implements NamedQueries {
 
   /**
    * Parse fixes the columns and the parameters' types, so it waits for whoever is altering a relation that the statement uses, and then
-   * begins again. Where nobody is, locks are left to Execute.
+   * begins again. So does Bind: only there do drivers expect to hear of other columns. Where nobody is, locks are left to Execute.
    */
-  #prepareSettled(statement: Statement): PreparedQuery {
+  #settled(prepared: PreparedQuery): PreparedQuery {
     const { kv, pid, transaction } = this.#session
-    const prepared = prepareQuery(this.#session, statement, true)
     if (kv.lockedObjects === 0) return prepared
     const { locks } = prepared.planned
     if (!locks.some(({ target }) => kv.excludesReader(target, pid))) return prepared
@@ -141,7 +140,7 @@ export class ExtendedQuery implements NamedQueries {
     this.#session.ensureTransaction()
     if (!('CallStmt' in inner)) {
       const query = makeStatement(inner, text, source, givenTypes)
-      return { ...statement, givenTypes: this.#prepareSettled(query).parameterTypes }
+      return { ...statement, givenTypes: this.#settled(prepareQuery(this.#session, query, true)).parameterTypes }
     }
     const b = bindContext(this.#session, source, givenTypes, false)
     bindProcedureCall(b, inner.CallStmt.funccall!)
@@ -224,7 +223,7 @@ export class ExtendedQuery implements NamedQueries {
       let prepared: PreparedQuery | undefined
       if (statement.isQuery) {
         this.#session.ensureTransaction()
-        prepared = this.preparedQuery(name)
+        prepared = this.#settled(this.preparedQuery(name))
         statement = named.statement
         parameters = this.#parameters(prepared.parameterTypes, formats, values, name)
         refuseFailed(prepared)

@@ -1,6 +1,8 @@
 /** A driver's query that arrives during a migration is read as the migration leaves its tables. The answers are PostgreSQL's. */
+
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
+import { openEmbedded } from './embedded.ts'
 
 async function inTransaction(sql: string) {
   const db = await Database.open(':memory:')
@@ -51,4 +53,15 @@ test.each([
     await tx.query('SELECT * FROM t WHERE a = $1', [1])
   })
   await expect(answer).rejects.toMatchObject({ code })
+})
+
+test('a statement that was prepared before hears of its new column at Bind, where drivers try again', async () => {
+  const { ask, session, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask('CREATE TABLE t (a int)')
+  await ask('PREPARE p AS TABLE t', 'driver')
+  await ask('BEGIN; ALTER TABLE t ADD b int')
+  const refused = expect((await session('driver')).bind('', 'p', [], [], [])).rejects.toMatchObject({ code: '0A000' })
+  await ask('COMMIT')
+  await refused
 })
