@@ -480,6 +480,7 @@ function loopOption(pair: JoinedPair, ordered: boolean): JoinOption {
 function isGuessed(plan: Plan): boolean {
   if (plan.kind === 'seq-scan') return plan.filter?.kind === 'and' && plan.estimate.totalCost > SHORT_COST
   if (plan.kind === 'project') return isGuessed(plan.input)
+  if (plan.kind === 'hash-join' && plan.outerKeys.length > 1 && plan.estimate.totalCost > SHORT_COST) return true
   if (plan.kind === 'nested-loop' || plan.kind === 'hash-join') return isGuessed(plan.outer) || isGuessed(plan.inner)
   return plan.kind === 'filter' && plan.input.estimate.rows > FEW_ROWS
 }

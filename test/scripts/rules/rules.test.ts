@@ -243,3 +243,10 @@ test.each([
 ])('what a join guards is not asked before it: orders o %s', async (rest) => {
   expect((await without('', `SELECT count(*) > 0 FROM orders o ${rest}`)).rows).toContain('t')
 })
+
+test('a join by two keys that go together is not trusted to give one row', async () => {
+  const join =
+    'word a JOIN word b ON a.name = b.name AND upper(a.name) = upper(b.name) AND lower(a.name) = lower(b.name)'
+  const { plan } = await without('', `SELECT count(c.name) FROM ${join} LEFT JOIN word c ON c.name = b.name`)
+  expect(plan).not.toContain('Nested Loop')
+})
