@@ -201,7 +201,7 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
       const inputs: unknown[] = []
       for (let i = 0; i < rows.length; i++) {
         inputs.push(inputOf(rows[i]!))
-        if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
+        if (pace.over()) yield SLICE_OVER
       }
       const stepOne = (at: number) => {
         const value = inputs[at]
