@@ -43,11 +43,12 @@ export class BulkLocks implements Bulk {
     else this.#table.raiseBulkTop(key)
   }
 
-  /** The pending key was not written after all: its lock gets an entry. */
+  /** The pending key was not written after all: its lock gets an entry, unless it has got one because someone asked for it. */
   enterPending(): void {
     const key = this.#pending
     this.#pending = undefined
-    if (key !== undefined && !this.#writes.has(key)) this.#table.hold(this.owner, key)
+    if (key !== undefined && !this.#writes.has(key) && this.#table.heldBy(this.owner, key) === 0)
+      this.#table.hold(this.owner, key)
   }
 
   forgetPending(): void {

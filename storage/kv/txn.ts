@@ -519,7 +519,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   unlock(key: Key): void {
-    if (!this.hasWritten(key)) this.#store.lockTables.rows.releaseLate(this.owner, key)
+    if (this.hasWritten(key)) return
+    this.#bulk?.enterPending()
+    this.#store.lockTables.rows.releaseLate(this.owner, key)
   }
   leave(key: Key): void {
     if (key === this.#lockedInVain || this.getNewest(key) === undefined) this.unlock(key)

@@ -204,6 +204,26 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     await engine.close()
   })
 
+  test('the last of thousands of locks is awaited, kept and given up like any other', async () => {
+    const engine = STORES[name]!().open()
+    const kv = (await open(engine)) as LocalKv
+    const [bulk, other] = [begin(kv), begin(kv, { pid: 2 })]
+    for (let n = 0; n <= 5000; n++) void bulk.lock(row(n), 'update', 'nowait')
+    bulk.unlock(row(5000))
+    expect(other.lock(row(5000), 'update', 'skip')).toBe(undefined)
+    expect(bulk.lock(row(5000), 'update', 'skip')).toBe(false)
+
+    void bulk.lock(row(5001), 'update', 'nowait')
+    const waiting = other.lock(row(5001), 'update', 'wait')
+    write(bulk, 5002, 'next')
+    await bulk.commit()
+    expect(await waiting).toBe(true)
+    other.rollback()
+    expect(kv.lockTables.rows.size).toBe(0)
+    await kv.close()
+    await engine.close()
+  })
+
   test('a bulk load holds few locks, all of them count, and its commit is one', async () => {
     const store = STORES[name]!()
     const engine = store.open()
