@@ -10,7 +10,7 @@ import { forEachOperation, splitStored } from '../engine/batch.ts'
 import type { Batch, Engine } from '../engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, rowValue, valueBytes } from '../engine/page.ts'
 import { type Key, type Timestamp, timestamp } from '../keys/brand.ts'
-import type { Clock } from '../keys/clock.ts'
+import { type Clock, endOfMillisecond, millisecondsOf } from '../keys/clock.ts'
 import {
   indexPrefixLength,
   type KeySpan,
@@ -36,10 +36,24 @@ const HOLDS = 'hold/'
 const HOLD_MS = 3_600_000
 /** A hold follows its copy at this distance. */
 const RENEW_MS = 10_000
+/** A renewal lets the copy go this far ahead: a little beyond the next one. */
+const AHEAD_MS = RENEW_MS + 2000
 /** Of the node that wrote it, or of holds: no part of a copy. */
 const isOwn = (key: Key): boolean => key.startsWith(systemKey(HOLDS).slice(0, -1)) || key.endsWith('/applied\0')
 
-/** Which versions must stay for the sake of copies: those newer than what the copy has. They outlive the process. */
+/** The copy has everything up to `at`, and has been given nothing beyond `limit`. */
+interface Hold {
+  readonly key: Key
+  readonly at: Timestamp
+  readonly limit: number
+}
+
+/**
+ * Which versions must stay for the sake of copies: those newer than what the copy has. They outlive the process. A copy that is
+ * beyond its limit has commits that this store has not: an older state of the data folder was put back.
+ *
+ *     /system/hold/<name> -> f64 at, f64 when it was renewed, f64 limit (not from earlier releases)
+ */
 export class Holds {
   readonly #engine: Engine
   readonly #range: Range
@@ -64,17 +78,18 @@ export class Holds {
     return [...this.#present()].length === 0
   }
 
-  /** From where on every version is there for the copy of this name. */
-  of(name: string): Timestamp | undefined {
-    for (const hold of this.#present()) if (hold.key === holdKey(name)) return hold.at
+  of(name: string): Hold | undefined {
+    for (const hold of this.#present()) if (hold.key === holdKey(name)) return hold
     return undefined
   }
 
   /** Resolves when it holds. */
   renew(name: string, at: Timestamp): Promise<void> {
-    const value = Buffer.alloc(16)
+    const value = Buffer.alloc(24)
     value.writeDoubleLE(at, 0)
     value.writeDoubleLE(this.#clock.now(), 8)
+    const limit = endOfMillisecond(millisecondsOf(this.#range.nextMoment()) + AHEAD_MS)
+    value.writeDoubleLE(Math.max(limit, at), 16)
     return new Promise((resolve, reject) => {
       this.#range.write(
         (batch) => {
@@ -90,7 +105,7 @@ export class Holds {
     })
   }
 
-  *#present(): Generator<{ readonly key: Key; readonly at: Timestamp }> {
+  *#present(): Generator<Hold> {
     const { from, to } = systemSpan(HOLDS)
     for (const [key, value] of this.#engine.scanRaw('state', from, to)) {
       const renewed = value.readDoubleLE(8)
@@ -99,7 +114,8 @@ export class Holds {
         known = { renewed, end: performance.now() + HOLD_MS - Math.max(0, this.#clock.now() - renewed) }
         this.#ends.set(key, known)
       }
-      if (performance.now() < known.end) yield { key, at: timestamp(value.readDoubleLE(0)) }
+      const limit = value.length > 16 ? value.readDoubleLE(16) : Number.POSITIVE_INFINITY
+      if (performance.now() < known.end) yield { key, at: timestamp(value.readDoubleLE(0)), limit }
     }
   }
 }
@@ -182,8 +198,9 @@ export class ChangeReader {
   }
 
   async #next(waitMs: number, until: Timestamp | undefined): Promise<Piece> {
+    const confirmed = this.#filledUpTo
     if (performance.now() - this.#renewedAt > RENEW_MS) {
-      await this.#holds.renew(this.#name, this.#filledUpTo)
+      await this.#holds.renew(this.#name, confirmed)
       this.#renewedAt = performance.now()
     }
     if (this.#reading === undefined && !this.#isBehind && this.#fresh.count === 0) await this.#change(waitMs)
@@ -193,6 +210,8 @@ export class ChangeReader {
     if (piece.upTo !== undefined) {
       this.after = piece.upTo
       this.#reading = undefined
+      const hold = this.#holds.of(this.#name)
+      if (hold !== undefined && piece.upTo > hold.limit) await this.#holds.renew(this.#name, confirmed)
     }
     return piece
   }

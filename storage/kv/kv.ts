@@ -185,7 +185,7 @@ export interface Kv {
   follow(prefix: Key, follower: Follower): () => void
   /**
    * All that is committed after a moment, or from now on, for a copy of this name that is kept elsewhere: what it has not got stays
-   * in the store, for an hour after it was last heard of. Undefined: some of it is gone.
+   * in the store, for an hour after it was last heard of. Undefined: some of it is gone, or the copy has what this store has not.
    */
   readChanges(name: string, after: Timestamp | undefined): Promise<ChangeReader | undefined>
   /** For `readChanges` from that moment on, which a snapshot that is still open has. */

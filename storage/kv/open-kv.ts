@@ -447,7 +447,7 @@ export class LocalKv implements Kv {
 
   async readChanges(name: string, after: Timestamp | undefined): Promise<ChangeReader | undefined> {
     const held = this.#holds.of(name)
-    if (after !== undefined && (held === undefined || held > after)) return undefined
+    if (after !== undefined && (held === undefined || after < held.at || after > held.limit)) return undefined
     const from = after ?? this.range.visible
     await this.#holds.renew(name, from)
     return new ChangeReader(this.engine, this.range, this.#holds, name, from)

@@ -7,12 +7,14 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
 import { verifyBackup } from '../../cluster-cli/backup/restore.ts'
+import type { Engine } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { sequenceKey, statisticsKey, systemSpan } from '../../storage/keys/map.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
+import { manualClock } from '../storage/manual-clock.ts'
 
 const STEP = 2 ** 30
 let archive: string
@@ -171,4 +173,18 @@ test('a position that changes in the midst of a stretch is told after it, for a 
   await expect.poll(() => engine.getRaw('state', sequenceKey(1, 1))).toBeDefined()
   expect((await reader.next(0)).upTo).toBeDefined()
   expect(Buffer.from((await reader.next(0)).batch).includes('position')).toBe(true)
+})
+
+test('a copy goes on with its own store, but not with an older state of it', async () => {
+  const clock = manualClock()
+  const open = (engine: Engine) => openKv(engine, { clock, openLog: openLocalLog(engine) })
+  const [engine, older] = [openMemoryEngine(), openMemoryEngine()]
+  const [kv, former] = [await open(engine), await open(older)]
+  const reader = (await kv.readChanges('copy', undefined))!
+  await former.holdChanges('copy', reader.after)
+  clock.advance(60_000)
+  const { upTo } = await reader.next(0)
+  await Promise.all([kv.close(), former.close()])
+  expect(await (await open(engine)).readChanges('copy', upTo)).toBeDefined()
+  expect(await (await open(older)).readChanges('copy', upTo)).toBeUndefined()
 })
