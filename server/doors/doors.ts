@@ -91,7 +91,10 @@ export async function openDoors(options: DoorOptions): Promise<readonly string[]
     listening.set(door, await listen(door, options, accept))
   }
   const resumeSagas = async (): Promise<void> => {
-    const places = options.database.trustedTables?.('alopex', 'sagas') ?? []
+    const having = (schema: string, table: string) => options.database.trustedTables?.(schema, table) ?? []
+    // Those that a migration brings are its source's until it has ended.
+    const arriving = having('alopex_migration', 'progress').map(({ database }) => database)
+    const places = having('alopex', 'sagas').filter(({ database }) => !arriving.includes(database))
     if (places.length > 0) await (await house()).sagas.resume(places)
   }
   setInterval(() => {

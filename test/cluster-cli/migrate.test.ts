@@ -101,6 +101,21 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect((await migrate('shop').ended).said).toContain('the target database is not empty')
   })
 
+  test.runIf(kind === 'alopex')(
+    'the target leaves sagas to the source until the switch',
+    { timeout: LIMIT_MS },
+    async () => {
+      await make('sagas', "select alopex_enable('sagas')")
+      // As the session that runs it.
+      await (await session(source, 'sagas')).query(`select pg_advisory_lock(1634496371, 1);
+      insert into alopex.sagas (id, steps_hash) values ('00000001', '')`)
+      await migrate('sagas', '--live').isCurrent()
+      expect(await run(target, 'sagas', 'select pg_sleep(3); select state from alopex.sagas')).toBe('\npending\n')
+      expect((await migrate('sagas', '--switch').ended).code).toBe(0)
+      await until(async () => (await run(target, 'sagas', 'select state from alopex.sagas')) === 'committed\n')
+    },
+  )
+
   test('tables are compared while writes go on, and none that was answered is lost', {
     timeout: LIMIT_MS,
   }, async () => {
