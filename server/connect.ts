@@ -77,7 +77,8 @@ function filesOf(mode: string, env: NodeJS.ProcessEnv): Map<string, string> {
 }
 
 async function connected(config: pg.ClientConfig): Promise<pg.Client> {
-  const client = new pg.Client(config)
+  // A machine that has lost its power closes no connection: an answer would be awaited for ever.
+  const client = new pg.Client({ keepAlive: true, keepAliveInitialDelayMillis: 10_000, ...config })
   client.on('error', () => {})
   await client.connect()
   return client

@@ -9,6 +9,7 @@ import pg from 'pg'
 import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
+import { explained } from '../printing.ts'
 import { addressOf } from '../replication/replication.ts'
 import type { Archive } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
@@ -59,9 +60,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       if (!isReplica && (!wasThere || !isPassing(error))) throw error
       if (isReplica && client !== undefined) primary = await primaryOf(client)
       if (!isAway)
-        say(
-          isReplica ? 'that is a replica: going to its primary' : `waiting for the server: ${(error as Error).message}`,
-        )
+        say(isReplica ? 'that is a replica: going to its primary' : `waiting for the server: ${explained(error)}`)
       isAway = true
     } finally {
       await client?.end().catch(() => {}) // it may have broken
@@ -81,12 +80,19 @@ async function primaryOf(replica: pg.Client): Promise<pg.ClientConfig | undefine
   }
 }
 
-/** The server stops, starts, changes its primary or has no free connection, nothing answers there, or it has let changes go and a new backup is due. */
+/** The server stops, starts, changes its primary or lacks connections or room, nothing answers there, or it has let changes go and a new backup is due. */
 function isPassing(error: unknown): boolean {
-  const { code, syscall, message } = error as NodeJS.ErrnoException
-  if (error instanceof pg.DatabaseError) return /^(?:57P|080|40001|53300|55000)/.test(code ?? '')
+  // The name has several addresses.
+  if (error instanceof AggregateError) return error.errors.some(isPassing)
+  const { code = '', syscall, message } = error as NodeJS.ErrnoException
+  // Each further try at such a backup might fill the server's disk again.
+  if (message.startsWith('could not begin the backup')) return false
+  if (error instanceof pg.DatabaseError) return /^(?:57P|080|40001|53|55000)/.test(code)
   return (
-    syscall === 'connect' || code === 'ECONNRESET' || code === 'EPIPE' || message.startsWith('Connection terminated')
+    syscall === 'connect' ||
+    syscall === 'getaddrinfo' ||
+    /^E(?:CONNRESET|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)$/.test(code) ||
+    message.startsWith('Connection terminated')
   )
 }
 

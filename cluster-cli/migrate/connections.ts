@@ -49,8 +49,6 @@ export class Connections {
       ...config,
       application_name: APPLICATION,
       connectionTimeoutMillis: 30_000,
-      keepAlive: true,
-      keepAliveInitialDelayMillis: 10_000,
     })
     this.#clients.add(client)
     if (this.#isClosed) this.close()

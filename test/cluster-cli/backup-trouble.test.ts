@@ -1,5 +1,6 @@
 /** Backups of a server whose clock jumps, whose connections are used up, or whose disk is full. */
 import { execFileSync, spawnSync } from 'node:child_process'
+import dns from 'node:dns'
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -127,6 +128,29 @@ test('a copy outlasts a connection that breaks during its first backup', PATIENT
     if (line.startsWith('every commit')) throw new Error('enough')
   })
   await expect(ended).rejects.toThrow('enough')
+})
+
+test('a copy waits for a server whose name has no address for a while, or two that refuse', PATIENT, async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  const failures: Error[] = []
+  const addresses = [server.host, '127.0.0.2'].map((address) => ({ address, family: 4 }))
+  const lookup = vi.spyOn(dns, 'lookup').mockImplementation((...args: unknown[]) => {
+    setImmediate(args.at(-1) as (...answer: unknown[]) => void, failures.pop(), addresses)
+  })
+  onTestFinished(() => lookup.mockRestore())
+  let begun = 0
+  const connection = { host: 'localhost', port: server.port, user: 'postgres' }
+  const ended = followServer(new Archive(join(folder, 'named')), connection, (line) => {
+    if (line.startsWith('every commit') && ++begun === 2) throw new Error('enough')
+  }).catch((error) => error)
+  await expect.poll(() => begun, PATIENT).toBe(1)
+  failures.push(Object.assign(new Error('no such name'), { code: 'ENOTFOUND', syscall: 'getaddrinfo' }))
+  lookup.mockClear()
+  await server.kill()
+  await expect.poll(() => lookup.mock.calls.length, { timeout: 20_000 }).toBeGreaterThan(2)
+  await server.start()
+  expect(await ended).toMatchObject({ message: 'enough' })
 })
 
 test("a folder is shared by a cluster's nodes, a stranger, and a backup that is under way", PATIENT, async () => {
