@@ -24,6 +24,7 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import type pg from 'pg'
 import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
+import { followedPeriod } from './backup/changes.ts'
 import { keepNewest } from './backup/keep.ts'
 import { showMoment } from './backup/moment.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
@@ -196,6 +197,8 @@ function commands(): Command {
       if (options.backup === undefined) await warnIfMixed(archive, (await archive.read()).name)
       const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
       say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
+      if (options.backup === undefined)
+        await warnOfLaterChanges(archive, name).catch((error: unknown) => warn(explained(error)))
     })
 
   program
@@ -354,6 +357,15 @@ const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${li
 async function warnIfMixed(archive: Archive, name: string): Promise<void> {
   const mixed = await ofMixedFolder(archive, name)
   if (mixed !== undefined) warn(mixed)
+}
+
+async function warnOfLaterChanges(archive: Archive, name: string): Promise<void> {
+  const { store, taken } = (await archive.read(name)).backup
+  const followed = await followedPeriod(archive.folder, store)
+  if (followed !== undefined && followed.toMs > Date.parse(taken))
+    warn(
+      'the changes that were kept after that backup are not in it: restore --at has them, up to the time that verify names',
+    )
 }
 
 function count(text: string): number {

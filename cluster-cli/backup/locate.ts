@@ -49,6 +49,8 @@ export async function locate(frames: AsyncIterable<Frame>, base: Base, time: num
     throw new BackupError(
       `there are no changes after the backup ${base.name}: alopex-cli backup --follow keeps them. That backup alone: restore -b ${base.name}`,
     )
+  // Where the server is lost, no later stretch will come, and the last commit may be of this very millisecond.
+  if (time === last.toMs) return timestamp(Math.max(base.upTo, last.upTo))
   if (time < last.toMs) throw unknown(time, 'the clock of backup --follow jumped over that time')
   throw new BackupError(
     `${showTime(time)} is later than the last change that was kept: after the backup ${base.name} they go until ${showTime(last.toMs)}`,

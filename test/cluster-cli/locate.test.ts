@@ -41,3 +41,9 @@ test("the command's clock jumps with the server's", async () => {
   await expect(at(3, ...kept)).rejects.toThrow('jumped over')
   await expect(at(902, ...kept)).rejects.toThrow('twice')
 })
+
+test('the time at which the changes end has all of them', async () => {
+  expect(await at(60, [60, 'agree', 59, 60])).toBe(stamp(60))
+  expect(await at(60, [900, 'differ', 59, 60])).toBe(stamp(900))
+  await expect(at(61, [60, 'agree', 59, 60])).rejects.toThrow('later than the last change')
+})

@@ -146,6 +146,8 @@ test('each moment has what was committed until then', { timeout: 600_000 }, asyn
   expect(await holds(third)).toEqual([50, 3, 3, 70_000])
   expect(await holds(fourth)).toEqual([51, 4, 5, undefined])
 
+  expect((await cli('restore', archive, join(folder, 'plain'))).text).toContain('restore --at has them')
+
   const nowhere = join(folder, 'nowhere')
   for (const [at, said] of [
     [before, 'is before the first backup'],
