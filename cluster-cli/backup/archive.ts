@@ -126,8 +126,10 @@ export class Archive {
     try {
       await writeWhole(temporary, counted())
       const sha256 = hash.digest('hex')
-      await mkdir(dirname(this.contentsPath(sha256)), { recursive: true })
-      await rename(temporary, this.contentsPath(sha256))
+      const path = this.contentsPath(sha256)
+      await makeFolder(dirname(path))
+      await rename(temporary, path)
+      await syncFolder(dirname(path))
       return { sha256, bytes }
     } catch (error) {
       await rm(temporary, { force: true })
@@ -182,7 +184,7 @@ export async function writeWhole(
   path: string,
   pieces: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
 ): Promise<void> {
-  await mkdir(dirname(path), { recursive: true, mode: 0o700 })
+  await makeFolder(dirname(path), 0o700)
   const temporary = `${path}.part`
   const file = await open(temporary, 'w', 0o600)
   try {
@@ -196,6 +198,11 @@ export async function writeWhole(
   await file.close()
   await rename(temporary, path)
   await syncFolder(dirname(path))
+}
+
+/** A new one's name is on the disk too. */
+async function makeFolder(path: string, mode = 0o777): Promise<void> {
+  if ((await mkdir(path, { recursive: true, mode })) !== undefined) await syncFolder(dirname(path))
 }
 
 export async function syncFolder(path: string): Promise<void> {
