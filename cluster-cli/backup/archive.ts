@@ -165,11 +165,12 @@ export class Archive {
       for (const { sha256 } of (await this.read(name)).backup.files) needed.add(sha256)
     for (const { sha256 } of released) if (!needed.has(sha256)) await rm(this.contentsPath(sha256), { force: true })
     const folder = join(this.folder, 'contents')
-    for (const start of await readdir(folder)) {
+    // File managers leave files of their own there.
+    for (const start of (await readdir(folder)).filter((name) => /^(?:coming-|[0-9a-f]{2}$)/.test(name))) {
       const paths = start.startsWith('coming-')
         ? [join(folder, start)]
         : (await readdir(join(folder, start)))
-            .filter((each) => !needed.has(each))
+            .filter((each) => each.startsWith(start) && !needed.has(each))
             .map((each) => join(folder, start, each))
       for (const path of paths) {
         const found = await stat(path).catch(() => undefined)

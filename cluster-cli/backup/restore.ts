@@ -54,18 +54,18 @@ export async function restoreBackup(
   const found = await archive.read(name)
   const target = resolve(data)
   const there = await entriesOf(target)
-  const abandoned = there?.filter(isAbandoned) ?? []
-  if (there?.some((entry) => entry !== 'lost+found' && !abandoned.includes(entry)) === true)
+  const [parent, prefix] = there === undefined ? [dirname(target), `.${basename(target)}${COMING}`] : [target, COMING]
+  if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry, prefix)) === true)
     throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
-  for (const entry of abandoned) await rm(join(target, entry), { recursive: true })
-  const parent = there === undefined ? dirname(target) : target
   await mkdir(parent, { recursive: true })
+  for (const entry of await readdir(parent))
+    if (isAbandoned(entry, prefix)) await rm(join(parent, entry), { recursive: true })
   const bytes = found.backup.files.reduce((sum, file) => sum + file.bytes, 0)
   const { bavail, bsize } = await statfs(parent)
   if (bavail * bsize < bytes)
     throw new BackupError(`${parent} has room for ${bavail * bsize} bytes, and the backup has ${bytes}`)
   progress.begin('restoring', bytes)
-  const coming = join(parent, `${there === undefined ? `.${basename(target)}` : ''}${COMING}${process.pid}`)
+  const coming = join(parent, `${prefix}${process.pid}`)
   try {
     await mkdir(coming, { mode: 0o700 })
     const rest = found.backup.files.find((file) => file.name === REST_FILE)
@@ -87,8 +87,8 @@ export async function restoreBackup(
 }
 
 /** What a restore that was killed has left. */
-function isAbandoned(entry: string): boolean {
-  const pid = entry.startsWith(COMING) ? Number(entry.slice(COMING.length)) : 0
+function isAbandoned(entry: string, prefix: string): boolean {
+  const pid = entry.startsWith(prefix) ? Number(entry.slice(prefix.length)) : 0
   if (!Number.isInteger(pid) || pid <= 0) return false
   // In a container each run may have the same number.
   return pid === process.pid || !existsSync(`/proc/${pid}`)

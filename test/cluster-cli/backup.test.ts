@@ -146,6 +146,13 @@ test('a restore fills a folder that has to stay: behind a link, with lost+found 
   expect(readdirSync(volume).sort()).toEqual([...files.map(({ name }) => name), 'lost+found'].sort())
 })
 
+test('a restore removes what a killed one has left beside its new folder', async () => {
+  const parent = join(folder, 'parent')
+  for (const name of ['data', 'other']) mkdirSync(join(parent, `.${name}.restoring-99999999`), { recursive: true })
+  expect(await cli('restore', archive, join(parent, 'data'))).toMatchObject({ code: 0 })
+  expect(readdirSync(parent).sort()).toEqual(['.other.restoring-99999999', 'data'])
+})
+
 test('who may not, and what is not there', async () => {
   await client.query('create role reader login; create role copier login replication')
   expect(await backup('-U', 'reader')).toEqual({

@@ -1,7 +1,7 @@
 /** `alopex-cli backup --follow` and `restore --at`: what was there at a moment, though server and copy were killed in between. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import pg from 'pg'
@@ -158,6 +158,7 @@ test('each moment has what was committed until then', { timeout: 600_000 }, asyn
   expect(existsSync(nowhere)).toBe(false)
 
   // With the backup they come after, its changes go.
+  writeFileSync(join(archive, 'contents', '.DS_Store'), '')
   const kept = await cli('backup', archive, '--keep', '1', '-h', server.host, '-p', `${server.port}`)
   expect(kept.text).toContain('1 older backup was taken away')
   expect(await restore(third, nowhere)).toEqual({
