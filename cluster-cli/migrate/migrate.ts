@@ -45,8 +45,10 @@ export async function migrate(plan: Plan): Promise<void> {
     signal.throwIfAborted()
   }
   try {
-    if (plan.goal === 'switch') await switchOver(plan, together, empty)
-    else await together((run) => (plan.goal === 'live' ? run.live() : run.copy()))
+    if (plan.goal === 'switch') {
+      await switchOver(plan, together)
+      await withConnections((connections) => switchEmpty(connections, plan, routes, empty))
+    } else await together((run) => (plan.goal === 'live' ? run.live() : run.copy()))
   } catch (error) {
     const notes = await Promise.all(runs.map((run) => run.leave()))
     const why = plan.signal.aborted ? 'interrupted' : explained(error)
@@ -77,8 +79,8 @@ async function databasesOf(connections: Connections, from: pg.ClientConfig): Pro
 }
 
 /** Makes the roles and databases that the target lacks. Empty databases need no migration. */
-async function prepare(connections: Connections, plan: Plan): Promise<{ routes: Route[]; empty: pg.ClientConfig[] }> {
-  const [routes, empty] = [[] as Route[], [] as pg.ClientConfig[]]
+async function prepare(connections: Connections, plan: Plan): Promise<{ routes: Route[]; empty: string[] }> {
+  const [routes, empty] = [[] as Route[], [] as string[]]
   const names: string[] = []
   let client: pg.Client | undefined
   for (const database of await databasesOf(connections, plan.from)) {
@@ -91,8 +93,11 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     await requireOwnSchemas(client, 'source')
     if (plan.goal === 'switch') await refuseApart(client)
     names.push(to.database!)
-    if (plan.from.database === undefined && (await isEmpty(client))) empty.push(from)
-    else {
+    if (plan.from.database === undefined && (await isEmpty(client))) {
+      empty.push(database)
+      if ((await column(client, 'SELECT oid FROM pg_largeobject_metadata LIMIT 1')).length > 0)
+        plan.say(`${database}: not carried over: large objects`)
+    } else {
       if (plan.goal !== 'copy') await opened[0].check()
       routes.push({ from, to, say: (line) => plan.say(`${database}: ${line}`) })
     }
@@ -126,7 +131,6 @@ async function refuseApart(source: pg.Client): Promise<void> {
 async function switchOver(
   { address, say }: Plan,
   together: (work: (run: Run) => Promise<void>) => Promise<void>,
-  empty: readonly pg.ClientConfig[],
 ): Promise<void> {
   let isLeft = false
   await together(async (run) => {
@@ -146,12 +150,31 @@ async function switchOver(
   await together((run) => run.announce(address))
   const seconds = ((performance.now() - began) / 1000).toFixed(2)
   await together((run) => run.tidyUp())
-  await withConnections(async (connections) => {
-    // Whoever looks after the old server gets in there.
-    for (const from of empty.filter(({ database }) => database !== 'postgres'))
-      await (await openSource(connections, from))[0].announce(address)
-  })
   say(`switched after ${seconds} s without writes: the source sends its clients to ${address}`)
+}
+
+/** Hours may have passed since they were found `empty`. Throws where the source has got more to move meanwhile. */
+async function switchEmpty(
+  connections: Connections,
+  { from, address }: Plan,
+  routes: readonly Route[],
+  empty: readonly string[],
+): Promise<void> {
+  const left: string[] = []
+  for (const database of await databasesOf(connections, from)) {
+    if (routes.some((route) => route.from.database === database)) continue
+    const [source, client] = await openSource(connections, { ...from, database })
+    if (!empty.includes(database) || !(await isEmpty(client))) left.push(database)
+    // Whoever looks after the old server gets in there.
+    else if (database !== 'postgres' && (await source.state()) !== 'moved') {
+      await source.announce(address)
+      if (await isEmpty(client)) continue
+      await source.resumeWrites()
+      left.push(database)
+    }
+  }
+  if (left.length > 0)
+    throw new Error(`made or filled meanwhile, and still at the source: ${left.join(', ')}. Run --switch again`)
 }
 
 /** One database through one run of the command. */
@@ -224,7 +247,9 @@ class Run {
       return true
     }
     if (state === 'moved') {
-      this.#route.say('has moved already')
+      this.#route.say(
+        `has moved already${(await migration.isTargetEmpty()) ? ', but the target has nothing of it: to move it there, --undo first' : ''}`,
+      )
       this.#migration = undefined
       return false
     }

@@ -114,6 +114,10 @@ export class Migration {
 
   // ── The first copy ─────────────────────────────────────────────────────────────────────────────────────────────
 
+  isTargetEmpty(): Promise<boolean> {
+    return isEmpty(this.#to)
+  }
+
   /** Throws away what an unfinished migration has brought. */
   async startOver(): Promise<void> {
     if (this.#progress === undefined || this.phase === 'switched') return
@@ -131,7 +135,7 @@ export class Migration {
     if (this.phase === 'following' || this.phase === 'switched') return
     if (isLive) await this.source.check()
     if (this.#progress === undefined) {
-      if (!(await isEmpty(this.#to))) throw new Error('the target database is not empty')
+      if (!(await this.isTargetEmpty())) throw new Error('the target database is not empty')
       await this.#to.query('BEGIN')
       await this.#note({ phase: 'new' })
     }

@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { readFrom } from '../../cluster-cli/migrate/connections.ts'
+import { migrate as migrateServer } from '../../cluster-cli/migrate/migrate.ts'
 import { LIMIT_MS, until } from '../support/cluster.ts'
 import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -387,4 +388,35 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await migrate('again', '--switch').ended).toMatchObject({ code: 0 })
     expect(await run(target, 'again', 'table a; table b')).toBe('1\n1\n')
   })
+})
+
+test('a database that gets its first table during a switch is not said to have moved', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const [source, target] = [await startAlopex(), await startAlopex()]
+  onTestFinished(async () => void (await Promise.all([source.dispose(), target.dispose()])))
+  const at = ({ host, port }: TestServer) => ({ host, port, user: 'postgres' })
+  const run = async (server: TestServer, database: string, input: string) =>
+    (await psql(server, ['-qAt'], { database, input })).out
+  const { signal } = new AbortController()
+  const move = () =>
+    migrateServer({
+      goal: 'switch',
+      from: at(source),
+      to: at(target),
+      address: 'there',
+      isAnew: false,
+      signal,
+      say: () => {},
+    })
+  const holder = new pg.Client({ ...at(source), database: 'alopex' })
+  await holder.connect()
+  for (const text of ['create database late', 'create table t ()', 'begin; lock t']) await holder.query(text)
+  const ended = move().catch((error) => error)
+  await until(async () => (await run(source, 'postgres', 'select 1 from pg_locks where not granted')) !== '')
+  await run(source, 'late', 'create table u as select 7')
+  await holder.end()
+  expect(await ended).toMatchObject({ message: expect.stringContaining('still at the source: late.') })
+  await move()
+  expect(await run(target, 'late', 'table u')).toBe('7\n')
 })
