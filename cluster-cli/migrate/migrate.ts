@@ -133,8 +133,12 @@ async function switchOver(
   together: (work: (run: Run) => Promise<void>) => Promise<void>,
 ): Promise<void> {
   let isLeft = false
+  let preparing = 0
   await together(async (run) => {
-    if (await run.prepareSwitch()) isLeft = true
+    preparing++
+    if (await run.prepareSwitch().finally(() => preparing--)) isLeft = true
+    // A larger database may take longer than the source keeps this one's changes.
+    await run.keepCurrent(() => preparing === 0)
   })
   if (!isLeft) return
   for (let round = 0, beforeMs = Number.POSITIVE_INFINITY; round < NEAR.rounds; round++) {
@@ -265,6 +269,10 @@ class Run {
 
   async catchUp(): Promise<void> {
     if (this.#migration?.phase === 'following') await this.#migration.catchUp()
+  }
+
+  async keepCurrent(isOver: () => boolean): Promise<void> {
+    if (this.#migration?.phase === 'following') await this.#migration.keepCurrent(isOver)
   }
 
   async stopWrites(): Promise<void> {

@@ -231,9 +231,9 @@ export class Migration {
     while (this.#progress!.position < end) await this.#applyNext(HASTE_MS)
   }
 
-  /** Until a switch wants to take over. */
-  async keepCurrent(): Promise<void> {
-    while (!(await this.#isWanted())) {
+  /** By default until a switch wants to take over. */
+  async keepCurrent(isOver: () => boolean | Promise<boolean> = () => this.#isWanted()): Promise<void> {
+    while (!(await isOver())) {
       if (performance.now() - this.#comparedAt > COMPARE_MS) await this.#compareDefinitions()
       await Promise.all([this.#applyNext(IDLE_MS), sleep(PACE_MS)])
     }
