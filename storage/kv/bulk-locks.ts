@@ -1,10 +1,13 @@
 /**
  * A transaction with thousands of row locks: its buffered writes stand for the rest. A key is locked just before it is
- * written; in between it is the pending one.
+ * written; in between it is the pending one. They have one strength in each table, so that an UPDATE of many rows that leaves
+ * their keys alone does not hold up foreign keys' checks.
  */
 import type { Key } from '../keys/brand.ts'
+import { isRowKey, LAST_KEY } from '../keys/map.ts'
 import { STRENGTH_NUMBER } from '../mvcc/lock-modes.ts'
 import type { Bulk, LockOwner, LockTable } from '../mvcc/locks.ts'
+import { tableOf } from '../mvcc/moves.ts'
 import type { WriteBuffer } from '../mvcc/write-buffer.ts'
 
 export class BulkLocks implements Bulk {
@@ -12,6 +15,9 @@ export class BulkLocks implements Bulk {
   readonly #writes: WriteBuffer
   readonly #table: LockTable
   #pending: Key | undefined
+  /** By table, the strongest mode in which a row that was there has been locked; and the last of them. */
+  readonly #modes = new Map<Key, number>()
+  #last = { table: LAST_KEY, mode: 0 }
 
   constructor(owner: LockOwner, writes: WriteBuffer, table: LockTable) {
     this.owner = owner
@@ -23,14 +29,26 @@ export class BulkLocks implements Bulk {
     return key === this.#pending || this.#writes.has(key)
   }
 
-  /** True when the key is locked, in the strongest mode, by having been written. */
+  modeOf(key: Key): number {
+    return (isRowKey(key) ? this.#modes.get(tableOf(key)) : undefined) ?? STRENGTH_NUMBER.update
+  }
+
+  noteMode(key: Key, mode: number): void {
+    if (mode < STRENGTH_NUMBER['no-key-update']) return
+    if ((mode <= this.#last.mode && key.startsWith(this.#last.table)) || !isRowKey(key)) return
+    const table = tableOf(key)
+    this.#last = { table, mode: Math.max(mode, this.#modes.get(table) ?? 0) }
+    this.#modes.set(table, this.#last.mode)
+  }
+
+  /** True when the key is locked by having been written. */
   covers(key: Key): boolean {
     return this.#writes.has(key) && this.#table.isFree(this.owner, key)
   }
 
   /** True when the lock needs no entry. Share locks and contended keys go the ordinary way. */
   acquire(key: Key, mode: number): boolean {
-    if (key === this.#pending) return true
+    if (key === this.#pending) return this.#table.isFree(this.owner, key)
     if (mode < STRENGTH_NUMBER['no-key-update'] || !this.#table.isFree(this.owner, key)) return false
     this.enterPending()
     this.#pending = key
@@ -48,7 +66,7 @@ export class BulkLocks implements Bulk {
     const key = this.#pending
     this.#pending = undefined
     if (key !== undefined && !this.#writes.has(key) && this.#table.heldBy(this.owner, key) === 0)
-      this.#table.hold(this.owner, key)
+      this.#table.hold(this, key)
   }
 
   forgetPending(): void {

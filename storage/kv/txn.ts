@@ -492,13 +492,16 @@ export class KvTxn extends SnapshotHolder implements Txn {
   // ---- locks
 
   lock(key: Key, strength: LockStrength, policy: WaitPolicy, isSeen = false): Promise<boolean> | boolean | undefined {
+    const mode = STRENGTH_NUMBER[strength]
+    const bulk = this.#bulkFrom(BULK_FROM)
+    this.#bulk?.noteMode(key, mode)
     if (this.#bulk?.covers(key)) return undefined
     const isVain =
       isSeen && strength !== 'key-share' && this.isolation !== 'read-committed'
         ? () => this.#isSurelyChanged(key)
         : undefined
     const held = this.owner.held[0].length
-    const answer = this.#lockRow(key, STRENGTH_NUMBER[strength], policy, BULK_FROM, isVain)
+    const answer = this.#lockRow(key, mode, policy, bulk, isVain)
     if (answer instanceof Promise || this.owner.held[0].length > held) this.#lockedInVain = key
     return answer
   }
@@ -515,7 +518,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   lockNew(key: Key, policy: WaitPolicy = 'wait'): Promise<boolean> | boolean | undefined {
     if (this.isolation !== 'read-committed' && !this.hasBeneath) this.#lookBeneath(key)
-    return this.#lockRow(key, STRENGTH_NUMBER.update, policy, BULK_FROM_NEW)
+    return this.#lockRow(key, STRENGTH_NUMBER.update, policy, this.#bulkFrom(BULK_FROM_NEW))
   }
 
   unlock(key: Key): void {
@@ -527,23 +530,27 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (key === this.#lockedInVain || this.getNewest(key) === undefined) this.unlock(key)
   }
 
-  /** Once `bulkFrom` rows are locked the buffered writes stand for their locks. */
+  /** Once so many rows are locked the buffered writes stand for their locks. */
+  #bulkFrom(rows: number): BulkLocks | undefined {
+    if (this.owner.held[0].length < rows) return undefined
+    if (this.#bulk === undefined) {
+      const table = this.#store.lockTables.rows
+      this.#bulk = new BulkLocks(this.owner, this.#buffer(), table)
+      table.addBulk(this.#bulk, this.#buffer().lastKey)
+    }
+    return this.#bulk
+  }
+
   #lockRow(
     key: Key,
     mode: number,
     policy: WaitPolicy,
-    bulkFrom: number,
+    bulk: BulkLocks | undefined,
     isVain?: () => boolean,
   ): Promise<boolean> | boolean | undefined {
     this.#checkActive()
     const { lockTables: locks } = this.#store
-    if (this.owner.held[0].length >= bulkFrom) {
-      if (this.#bulk === undefined) {
-        this.#bulk = new BulkLocks(this.owner, this.#buffer(), locks.rows)
-        locks.rows.addBulk(this.#bulk, this.#buffer().lastKey)
-      }
-      if (this.#bulk.acquire(key, mode)) return undefined
-    }
+    if (bulk?.acquire(key, mode) === true) return undefined
     return locks.acquire(locks.rows, this.owner, key, mode, policy, this.options, isVain)
   }
 

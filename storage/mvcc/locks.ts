@@ -120,6 +120,8 @@ export interface Bulk {
   readonly owner: LockOwner
   /** True when the key is among its buffered writes (or is just about to be). */
   holds(key: string): boolean
+  /** In which mode, if it does. */
+  modeOf(key: string): number
 }
 
 export interface LockEntry {
@@ -511,13 +513,13 @@ export class LockTable {
   #heldInBulk(owner: LockOwner, key: string): boolean {
     const bulk = this.#otherBulk(owner, key)
     if (bulk === undefined) return false
-    this.hold(bulk.owner, key)
+    this.hold(bulk, key)
     return true
   }
 
-  /** Enters a lock in the strongest mode that its owner has by other means. */
-  hold(owner: LockOwner, key: string): void {
-    this.#enter(owner, key, this.#strongest)
+  /** Enters a lock that has had no entry. */
+  hold(bulk: Bulk, key: string): void {
+    this.#enter(bulk.owner, key, 1 << bulk.modeOf(key))
   }
 
   #enter(owner: LockOwner, target: string, mask: number): void {

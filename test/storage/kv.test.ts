@@ -224,6 +224,26 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     await engine.close()
   })
 
+  test('thousands of updates let foreign keys lock their rows, until a key is to change', async () => {
+    const engine = STORES[name]!().open()
+    const kv = await open(engine)
+    const [bulk, other] = [begin(kv), begin(kv, { pid: 2 })]
+    for (let n = 0; n <= 5000; n++) {
+      void bulk.lock(row(n), 'no-key-update', 'nowait')
+      if (n < 5000) bulk.put(row(n), Buffer.from('new'))
+    }
+    for (const n of [4999, 5000]) {
+      expect(other.lock(row(n), 'share', 'skip')).toBe(false)
+      expect(other.lock(row(n), 'key-share', 'skip')).toBe(undefined)
+    }
+    for (const n of [5000, 4999]) expect(bulk.lock(row(n), 'update', 'skip')).toBe(false)
+    expect(bulk.lock(row(4998), 'update', 'skip')).toBe(undefined)
+    expect(other.lock(row(4998), 'key-share', 'skip')).toBe(false)
+    for (const txn of [bulk, other]) txn.rollback()
+    await kv.close()
+    await engine.close()
+  })
+
   test('a bulk load holds few locks, all of them count, and its commit is one', async () => {
     const store = STORES[name]!()
     const engine = store.open()
