@@ -309,6 +309,19 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
     await expectSame("select nextval('counted')")
   })
 
+  test('a condition on plain text does not split a group of citext', async () => {
+    await onBoth("create extension citext; create table mail (c citext); insert into mail values ('a'), ('A')")
+    await expectSame(
+      "select * from (select c, count(*) from mail group by c union all select name, 1 from few) v where c = 'a'",
+    )
+    // PostgreSQL 15 splits these.
+    for (const query of [
+      "select n from (select c::text, count(*)::int as n from mail group by mail.c) v where c = 'a'",
+      "select count(*)::int from mail group by c having c::text like 'a%'",
+    ])
+      expect((await onBoth(query))[1], query).toEqual([[2]])
+  })
+
   test('a constant that grouping sets leave out is sorted', () =>
     expectSame(
       'select 1 as one, 0 from few group by rollup (1) union all select id, 0 from post order by 1 nulls first limit 3',

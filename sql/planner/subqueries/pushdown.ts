@@ -7,6 +7,7 @@
  * What is not asked for goes inside as well: columns that nobody reads are not computed.
  */
 
+import type { Catalog } from '../../catalog/catalog.ts'
 import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { asColumn, collationOf, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -97,9 +98,20 @@ function mayPrecedeGroups({ shared: { catalog } }: Level, { relations }: Query, 
   return (
     takesAllRows(catalog, e) &&
     isRepeatable(catalog, e) &&
+    !tellsEqualsApart(catalog, e) &&
     !some(e, (node) => node.kind === 'aggregate' || (node.kind === 'var' && node.level === 0 && !isPlain(node)))
   )
 }
+
+/** Read as plain text, a citext differs from others of its group. So does a text without its nondeterministic collation. */
+const tellsEqualsApart = (catalog: Catalog, e: Expression): boolean =>
+  some(
+    e,
+    (node) =>
+      node.kind === 'relabel' &&
+      (catalog.typeRow(catalog.baseType(node.arg.type))?.name === 'citext' ||
+        !hasByteEquality(catalog, collationOf(node.arg))),
+  )
 
 /** The same rows in an order of its targets, and then in its own; undefined: an order would choose other rows. */
 export function inOrder(query: Query, keys: readonly OrderKey[]): Query | undefined {
@@ -247,7 +259,7 @@ function pushIntoSome(level: Level, query: Query, at: number, given: Expression)
     const inside = overTargets(branch.query, at, e)
     const isOfTables = [...relationsIn(inside)].every((each) => branch.query.relations[each]!.kind === 'table')
     const isSafe = isOfTables && (relationsIn(inside).size > 0 ? takesAllRows : cannotFail)(catalog, inside)
-    const next = isSafe ? pushOne(level, branch.query, at, e) : undefined
+    const next = isSafe && !tellsEqualsApart(catalog, inside) ? pushOne(level, branch.query, at, e) : undefined
     if (next !== undefined) relations[tree.relation] = { ...branch, query: next }
   }
   visit(query.setOperation, raiseOthers(given, at))
