@@ -322,6 +322,14 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
       expect((await onBoth(query))[1], query).toEqual([[2]])
   })
 
+  test('alternatives that share a part of the key leave out partitions', async () => {
+    await onBoth(`create table pair (a int, b int) partition by range (a, b);
+      create table low partition of pair for values from (0, 0) to (1, 10);
+      create table high partition of pair for values from (1, 10) to (9, 0); insert into pair values (1, 4), (1, 14)`)
+    expect(await ourPlan('select * from pair where (a, b) in ((1, 4), (1, 7))')).not.toContain('high')
+    await expectSame('select * from pair where (a, b) in ((1, 4), (1, 14))')
+  })
+
   test('a constant that grouping sets leave out is sorted', () =>
     expectSame(
       'select 1 as one, 0 from few group by rollup (1) union all select id, 0 from post order by 1 nulls first limit 3',

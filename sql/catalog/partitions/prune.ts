@@ -68,14 +68,18 @@ const both = (a: Found, b: Found): Found =>
 /** The partitions that may pass all of the tests; undefined: any. */
 function passing(ask: Question, tests: readonly PartitionTest[]): Found {
   const simple: Simple[] = []
+  const alternatives: (readonly PartitionTest[])[] = []
   let found: Found
   const take = (test: PartitionTest): void => {
     if (test.kind === 'and') test.tests.forEach(take)
-    else if (test.kind === 'or') found = both(found, either(test.tests.map((each) => passing(ask, [each]))))
+    else if (test.kind === 'or') alternatives.push(test.tests)
     else if (test.kind === 'any') found = both(found, anyOf(ask, test))
     else simple.push(test)
   }
   tests.forEach(take)
+  // A key of several columns may have some of them outside the OR.
+  const beside = ask.partitions.partitioning.keys.length > 1 ? simple : []
+  for (const arms of alternatives) found = both(found, either(arms.map((arm) => passing(ask, [...beside, arm]))))
   return both(found, byKeys(ask, simple))
 }
 
