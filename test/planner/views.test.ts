@@ -330,6 +330,21 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
     await expectSame('select * from pair where (a, b) in ((1, 4), (1, 14))')
   })
 
+  test('a volatile subquery that reads a left-joined constant runs for each row', () =>
+    expectSame('select count(distinct (select random() + x)) from few left join lateral (select 1 as x) l on true'))
+
+  test('a cast is not asked of rows that a join leaves out', async () => {
+    await onBoth(
+      `create table setting as select id, case when id < 25 then id::text else 'x' end as value from post; analyze setting`,
+    )
+    for (const from of [
+      'setting join few using (id), lateral (select lower(value) as x) l where x::int < 3',
+      `(select distinct id, value::int as n from setting join few using (id)) s left join few f using (id)
+        where n = 1 and f.k = 7 or n = 2`,
+    ])
+      expect((await clients[1]!.query(`select from ${from}`)).rowCount, from).toBe(2)
+  })
+
   test('a constant that grouping sets leave out is sorted', () =>
     expectSame(
       'select 1 as one, 0 from few group by rollup (1) union all select id, 0 from post order by 1 nulls first limit 3',

@@ -42,10 +42,13 @@ export function fromAlternatives(
   side: ReadonlySet<number>,
 ): Expression[] {
   const { catalog, applies } = c.level.shared
+  // A view's column may be computed, and would be for rows that the view leaves out.
+  const isSafe = (part: Expression): boolean =>
+    cannotFail(catalog, part) && [...relationsIn(part)].every((at) => c.relations[at]!.kind !== 'subquery')
   return conditions.flatMap((e) => {
     if (e.kind !== 'or' || within(e, side) || isVolatile(c.level, e) || !applies('conditions-from-or')) return []
     const implied = askedOfSide(
-      e.args.map((arm) => conjuncts(arm).filter((part) => cannotFail(catalog, part))),
+      e.args.map((arm) => conjuncts(arm).filter(isSafe)),
       side,
     )
     if (implied.length > 0) c.estimator.discount(e, c.estimator.share(implied, c.relations))

@@ -655,7 +655,7 @@ function withoutConditions(item: FromItem, isTaken: (e: Expression) => boolean, 
   return { ...item, left, right, on: all.some(isTaken) ? conjunction(all.filter((e) => !isTaken(e))) : item.on }
 }
 
-const conditionsIn = (item: FromItem): Expression[] =>
+export const conditionsIn = (item: FromItem): Expression[] =>
   item.kind === 'relation' ? [] : [...conjuncts(item.on), ...conditionsIn(item.left), ...conditionsIn(item.right)]
 
 /** A table of fewer rows is read in no time. */

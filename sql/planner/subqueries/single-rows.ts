@@ -14,9 +14,9 @@ import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
 import { forEachChild, nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { cannotFail, isVolatile, relationsIn, workOf } from '../conditions.ts'
+import { callsVolatile, cannotFail, conjuncts, isVolatile, relationsIn, takesAllRows, workOf } from '../conditions.ts'
 import type { Level } from '../level.ts'
-import { emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
+import { conditionsIn, emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
 export function withoutSingleRows(level: Level, given: Query): Query {
   const isPlain = given.command !== 'insert' && given.command !== 'merge' && given.groupingSets === undefined
@@ -38,12 +38,13 @@ function withoutRow(level: Level, query: Query, at: number): Query | undefined {
   const isCheap = (e: Expression): boolean =>
     relationsIn(e).size > 0 && workOf(e) <= COPIED_WORK_MAX && cannotFail(level.shared.catalog, e) && mayMove(e)
   const onlyReads = query.command === 'select' && query.rowLocks.length === 0
+  const isFree = isUnnoticed(level, query, at)
   if (
-    !values.every((e) => isConstant(e) || (onlyReads && isCheap(e))) &&
+    !values.every((e) => isConstant(e) || (onlyReads && isFree && isCheap(e))) &&
     !(isGuarded(query, at) && values.every(mayMove))
   )
     return undefined
-  const from = withoutItem(query.from, at)
+  const from = withoutItem(query.from, at, isFree)
   if (from === undefined) return undefined
   const relations = query.relations.with(at, emptied(query.relations[at]!))
   const inlined = rewriteQuery({ ...query, from, relations }, (relation, column) =>
@@ -51,6 +52,12 @@ function withoutRow(level: Level, query: Query, at: number): Query | undefined {
   )
   return nodesOf(inlined).some((node) => failsAsConstant(level, node)) ? undefined : inlined
 }
+
+/** No condition on it could fail for the rows that joins leave out, and no volatile subquery runs for each row because of it. */
+const isUnnoticed = (level: Level, query: Query, at: number): boolean =>
+  [...conjuncts(query.where), ...query.from.flatMap(conditionsIn)].every(
+    (e) => !relationsIn(e).has(at) || takesAllRows(level.shared.catalog, e),
+  ) && !callsVolatile(level, query)
 
 /** `1 / k` with 0 for k would fail before any row has come to it. */
 function failsAsConstant({ shared }: Level, node: TreeNode): boolean {
@@ -98,16 +105,22 @@ const isConstant = (e: Expression): boolean =>
   (e.kind === 'const' || e.kind === 'param') && e.collation === undefined && e.type !== OID.record
 
 /** undefined: an outer join needs its row, or nothing else stands beside it. */
-function withoutItem(items: readonly FromItem[], at: number): FromItem[] | undefined {
+function withoutItem(items: readonly FromItem[], at: number, alsoLeftJoined: boolean): FromItem[] | undefined {
   const is = (item: FromItem, relation: number): boolean => item.kind === 'relation' && item.relation === relation
   const others = items.filter((item) => !is(item, at))
   if (others.length < items.length) return others.some((item) => !is(item, NO_RELATION)) ? others : undefined
   for (const [i, item] of items.entries()) {
     if (item.kind === 'relation' || item.security === true) continue
-    if (item.type === 'left' && is(item.right, at) && item.on?.kind === 'const' && item.on.value === true)
+    if (
+      alsoLeftJoined &&
+      item.type === 'left' &&
+      is(item.right, at) &&
+      item.on?.kind === 'const' &&
+      item.on.value === true
+    )
       return items.with(i, item.left)
     const sides = item.type === 'inner' ? [item.left, item.right] : item.type === 'left' ? [item.left] : []
-    const rest = withoutItem(sides, at)
+    const rest = withoutItem(sides, at, alsoLeftJoined)
     if (rest === undefined) continue
     const [left, right = item.right] = rest
     return items.with(i, rest.length < sides.length ? joinAll(rest, item.on) : { ...item, left: left!, right })
