@@ -135,7 +135,8 @@ function replay(txn: Txn, part: Buffer, locked: ReadonlySet<Key>): void {
     const valueBytes = part.readUInt32LE(at + 4)
     const key = part.latin1Slice(at + 8, valueAt) as Key
     // The write stood for its lock, or needed none: then another transaction may hold one.
-    if (!locked.has(key)) void txn.lock(key, 'update', 'skip')
+    // A foreign key's check may also have come since, beside an UPDATE that kept the row's keys.
+    if (!locked.has(key) && txn.lock(key, 'update', 'skip') === false) void txn.lock(key, 'no-key-update', 'skip')
     if (valueBytes === REMOVAL) {
       txn.remove(key)
       at = valueAt

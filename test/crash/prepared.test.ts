@@ -112,12 +112,13 @@ test('locks come back no stronger than they were, so two transactions still shar
     INSERT INTO parent SELECT generate_series(1, 5000), 0`)
   await first.query(`BEGIN; INSERT INTO child VALUES (1), (4999); PREPARE TRANSACTION 'refers'`)
   await first.query(`BEGIN; UPDATE parent SET n = 1; PREPARE TRANSACTION 'changes'`)
+  await first.query(`BEGIN; INSERT INTO child VALUES (4997); PREPARE TRANSACTION 'refers later'`)
   const client = await restart()
   await client.query(`SET lock_timeout = '50ms'; INSERT INTO child VALUES (2)`)
-  for (const id of [3, 4998, 4999])
+  for (const id of [3, 4997, 4998, 4999])
     expect(await refused(client.query(`UPDATE parent SET n = 2 WHERE id = ${id}`))).toMatch(/^55P03/)
-  for (const name of ['refers', 'changes']) await client.query(`COMMIT PREPARED '${name}'`)
-  expect(await rows(client, 'SELECT sum(n)::int FROM parent JOIN child USING (id)')).toEqual([[3]])
+  for (const name of ['refers', 'changes', 'refers later']) await client.query(`COMMIT PREPARED '${name}'`)
+  expect(await rows(client, 'SELECT sum(n)::int FROM parent JOIN child USING (id)')).toEqual([[4]])
 })
 
 test('its name may be empty', { timeout: 300_000 }, async () => {
