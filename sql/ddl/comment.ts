@@ -62,7 +62,7 @@ export function registerComment(): void {
       return 'COMMENT'
     }
     const [classOid, object, sub] = await ownedObject(ddl, node)
-    if (classOid !== CLASS.relation) await holdAsSeen(ddl, { classOid, object, sub })
+    if (classOid !== CLASS.relation) await holdAsSeen(ddl, { classOid, object, sub }, 'share-update-exclusive')
     setComment(ddl, classOid, object, sub, node.comment ?? '')
     return 'COMMENT'
   })

@@ -3,17 +3,17 @@ import { expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 
 /** Gives the second one's answer. */
-async function race(first: string, second: string) {
+async function race(first: string, second: string, last = 'commit') {
   const { ask, close } = await openEmbedded()
   onTestFinished(close)
   await ask(`create role r; create table t (i int); create type c as (i int); create publication p`)
-  await ask('create domain d int; create domain over_d d')
+  await ask('create domain d int; create domain over_d d; create table of_d (a d)')
   await ask(`begin; ${first}`, 'first')
   const waiting = ask(second, 'second')
   await expect
     .poll(() => ask('select true as waits from pg_locks where not granted'), { timeout: 20_000 })
     .toMatch(/^t$/m)
-  await ask('commit', 'first')
+  expect(await ask(last, 'first')).toContain('COMMIT')
   return { ask, answer: await waiting }
 }
 
@@ -66,3 +66,14 @@ test.each(['create table n as select (-1)::d', 'create table n (a over_d); inser
     expect((await race(check, statement)).answer).toContain('23514')
   },
 )
+
+test('ALTER DOMAIN keeps no table from whom it waits for', async () => {
+  const check = 'alter domain d add check (value > 0)'
+  const { answer } = await race('create temp table n (a d)', check, 'insert into of_d values (1); commit')
+  expect(answer).toContain('ALTER DOMAIN')
+})
+
+test('a comment that waits for another does not hold its object', async () => {
+  const comment = `comment on domain d is 'mine'`
+  expect((await race(comment, comment, 'alter domain d set not null; commit')).answer).toContain('COMMENT')
+})

@@ -43,15 +43,20 @@ export async function lockDependencies(ddl: Ddl, mark: number, before: CatalogVi
     if (kind !== 'type') continue
     await holdShapes(ddl, address, before)
     for (let row = before.typeRow(address.object); row !== undefined; row = before.typeRow(row.baseType || row.element))
-      if (row.kind === 'd') await holdAsSeen(ddl, { ...address, object: row.oid }, before)
+      if (row.kind === 'd') await holdAsSeen(ddl, { ...address, object: row.oid }, 'access-share', before)
   }
 }
 
 /** Shares an object's lock. Throws Busy when it is no longer as in `before`. */
-export async function holdAsSeen(ddl: Ddl, address: ObjectAddress, before = committedCatalog(ddl)): Promise<void> {
+export async function holdAsSeen(
+  ddl: Ddl,
+  address: ObjectAddress,
+  mode: TableLockMode = 'access-share',
+  before = committedCatalog(ddl),
+): Promise<void> {
   const seen = descriptorAt(before, address)
   if (seen === undefined) return
-  const lock = lockOf(ddl, address, 'access-share')
+  const lock = lockOf(ddl, address, mode)
   await waitFor(ddl, lock)
   if (descriptorAt(committedCatalog(ddl), address) !== seen)
     throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
@@ -128,7 +133,7 @@ function descriptorAt(catalog: CatalogView, { classOid, object }: ObjectAddress)
   return kind === 'namespace' ? catalog.namespace(object) : kind && catalog.own(kind, object)
 }
 
-function lockOf({ session }: Ddl, { classOid, object }: ObjectAddress, mode: TableLockMode) {
+export function lockOf({ session }: Ddl, { classOid, object }: ObjectAddress, mode: TableLockMode) {
   const target =
     classOid === CLASS.relation ? `relation ${object}` : `object ${session.databaseOid}:${classOid}:${object}:0`
   return (policy: WaitPolicy) => session.transaction.ensure().lockTarget(target, mode, policy)

@@ -34,7 +34,7 @@ import {
   requireRight,
   roleOf,
 } from '../context.ts'
-import { lockToDrop } from '../drop/dependency-locks.ts'
+import { lockOf, lockToDrop } from '../drop/dependency-locks.ts'
 import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
@@ -321,8 +321,13 @@ export function renameDomainConstraint(ddl: Ddl, names: readonly Node[], from: s
 
 /** Also those that others are adding. They lock their table before the domain, so the same order is kept here. */
 async function columnsToCheck(ddl: Ddl, domain: TypeRow): Promise<StoredColumn[]> {
+  const address = { classOid: CLASS.type, object: domain.oid, sub: 0 }
+  const txn = ddl.session.transaction.ensure()
+  const unlocked = txn.savepoint()
   await columnsOfDomain(ddl, domain, domain)
-  await lockToDrop(ddl, [{ classOid: CLASS.type, object: domain.oid, sub: 0 }])
+  // Whoever has the domain already may yet write to these tables.
+  if ((await lockOf(ddl, address, 'access-exclusive')('skip')) === false) txn.rollbackTo(unlocked)
+  await lockToDrop(ddl, [address])
   return columnsOfDomain(ddl, domain, domain)
 }
 
