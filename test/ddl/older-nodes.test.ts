@@ -48,3 +48,14 @@ test.skipIf(isCluster)('new kinds of objects are refused until the upgrade', asy
   upgrade()
   for (const statement of statements) expect(await ask(statement)).toMatch(/^(CREATE|GRANT)/)
 })
+
+test.skipIf(isCluster)('a nondeterministic collation means the same to all nodes', async () => {
+  const { ask, upgrade } = await open()
+  const ignoresCase = async (name: string) => {
+    await ask(`create collation ${name} (provider = icu, deterministic = false, locale = 'und-u-kc-true-ks-level1')`)
+    return await ask(`select 'a' = 'A' collate ${name}`)
+  }
+  expect(await ignoresCase('early')).toMatch(/^t$/m)
+  upgrade()
+  expect(await ignoresCase('late')).toMatch(/^f$/m)
+})

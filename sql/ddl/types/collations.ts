@@ -15,6 +15,7 @@ import {
   creationNamespace,
   type Ddl,
   defineDdl,
+  isUpgraded,
   itemsOf,
   lockName,
   notice,
@@ -50,7 +51,8 @@ export async function createCollation(ddl: Ddl, node: DefineStmt): Promise<void>
     namespace: namespace.oid,
     owner: roleOf(ddl),
     ...made,
-    ...(made.isDeterministic === false ? { isReadAsByIcu: true } : {}),
+    // Nodes of an earlier release would look for other spellings in its indexes.
+    ...(made.isDeterministic === false && isUpgraded(ddl, 'loose-indexes') ? { isReadAsByIcu: true } : {}),
   })
 }
 
