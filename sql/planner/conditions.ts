@@ -4,7 +4,7 @@ import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow, OperatorRow } from '../catalog/catalog.ts'
 import { hasDomainRules } from '../catalog/types/domains.ts'
 import type { Expression } from '../plan/expression.ts'
-import { forEachChild, some } from '../plan/walk.ts'
+import { forEachChild, nodesOf, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import type { Level } from './level.ts'
 
@@ -123,7 +123,9 @@ export const isHashedTest = (catalog: Catalog, e: Expression): boolean =>
   !runsForEachRow(e) &&
   !some(e, (node) =>
     node.kind === 'subquery' && node.link.kind === 'any'
-      ? node.link.opName !== '=' || !node.link.functions.every((each) => takesAllValues(catalog.function(each)))
+      ? node.link.opName !== '=' ||
+        nodesOf(node.query).some((part) => 'typmod' in part && 'kind' in part && !isTotal(catalog, part)) ||
+        !node.link.functions.every((each) => takesAllValues(catalog.function(each)))
       : !isTotal(catalog, node),
   )
 

@@ -83,7 +83,8 @@ export function havingAsWhere(level: Level, query: Query): Query {
   if (query.having === undefined || query.groupingSets !== undefined || !applies('having-before-groups')) return query
   const isEarly = (e: Expression): boolean => relationsIn(e).size > 0 && mayPrecedeGroups(level, query, e)
   const parts = conjuncts(query.having)
-  const early = parts.filter(isEarly)
+  // A subquery may fail where the other parts would have left it no group.
+  const early = parts.every(isEarly) ? parts : parts.filter((e) => isEarly(e) && !isVolatile(level, e))
   const having = conjunction(parts.filter((e) => !early.includes(e)))
   return early.length === 0 ? query : { ...query, where: early.reduce(conjoined, query.where), having }
 }

@@ -250,3 +250,10 @@ test('a join by two keys that go together is not trusted to give one row', async
   const { plan } = await without('', `SELECT count(c.name) FROM ${join} LEFT JOIN word c ON c.name = b.name`)
   expect(plan).not.toContain('Nested Loop')
 })
+
+test.each([
+  'orders GROUP BY day HAVING count(*) > 1000 AND day > (SELECT id FROM customer)',
+  'customer c LEFT JOIN orders ON customer = c.id WHERE coalesce(day, 0) < 0 AND c.id NOT IN (SELECT name::int FROM word)',
+])('a subquery that no row comes to does not fail: %s', async (rest) => {
+  expect((await without('', `SELECT count(*) FROM (SELECT FROM ${rest}) s`)).rows).toContain('0')
+})
