@@ -20,7 +20,7 @@ import { Pace, stopOf } from '../pace.ts'
 import { bindPlaces, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { CHANGED, isDone } from './modify-rows.ts'
-import { tableWriter } from './modify-table.ts'
+import { type TableWriter, tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { type Again, compileRecheck } from './recheck.ts'
 import { compileReturning, type Returning } from './returning.ts'
@@ -60,14 +60,16 @@ function readOf({ input, returning, inherited }: DeletePlan, table: RelationRow,
   const hasFamily = inherited === true || table.parents !== undefined
   if (isShown || hasFamily || (input.kind !== 'seq-scan' && input.kind !== 'index-scan')) return {}
   const { indexes, referencing } = tableWriter(table, env)
-  const isComputed = indexes.some(({ source, predicate }) => source !== undefined || predicate !== undefined)
-  if (isComputed || referencing.length > 0) return {}
+  if (hasComputedIndex({ indexes }) || referencing.length > 0) return {}
   const places = [...indexes.flatMap(({ positions }) => positions), input.columns.length - 1]
   const by = places.map(
     (index): Expression => ({ kind: 'column', index, type: input.columns[index]!.type, typmod: -1 }),
   )
   return { projected: { plan: input, by } }
 }
+
+const hasComputedIndex = ({ indexes }: Pick<TableWriter, 'indexes'>): boolean =>
+  indexes.some(({ source, predicate }) => source !== undefined || predicate !== undefined)
 
 function* deleted({ env, table, target, returning, recheck, places }: Delete, x: Execution): Steps {
   beginModification(x)
@@ -81,7 +83,8 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
   // How far the statement itself has written: functions that it calls may have changed its rows meanwhile.
   let { written } = x.txn
   let hasOthers = false
-  const pace = new Pace(x)
+  const computes = (output ?? triggers ?? places) !== undefined || hasComputedIndex(run.writer)
+  const pace = computes ? new Pace(x) : undefined
   for (const step of target.run(x)) {
     if (step instanceof Pause) {
       yield step
@@ -124,7 +127,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
       if (from === undefined) continue
       if (!hasOthers) written = x.txn.written
       x.affected++
-      if (step.length > 1 && pace.over()) yield SLICE_OVER
+      if (step.length > 1 && pace?.over()) yield SLICE_OVER
       if (output === undefined) continue
       let returned: MutableRow | undefined
       while ((returned = output(from)) === undefined) yield stopOf(x)

@@ -147,10 +147,11 @@ export function* insertRows(
   x: Execution,
   progress?: Progress,
   routed = false,
+  pace = new Pace(x),
 ): Generator<Pause, RowBatch, undefined> {
   const { triggers, router } = run
   if (router !== undefined) return yield* routeRows(run, router, given, x, progress)
-  if (triggers?.changesRows('insert') !== true) return yield* writeRows(run, given, x, progress, routed)
+  if (triggers?.changesRows('insert') !== true) return yield* writeRows(run, given, x, progress, routed, pace)
   // One after the other: a trigger sees the rows before its own.
   const kept: RowBatch = []
   let free = freeSpan(run, given, x)
@@ -217,14 +218,16 @@ function* routeRows(
       failed = { error }
     }
   }
+  const writing = new Pace(x)
   for (let from = 0, next = 0; from < places.length; from = next) {
-    if (from > 0 && x.sliceOver()) yield SLICE_OVER
+    if (from > 0 && writing.over()) yield SLICE_OVER
     const to = places[from]!
     const rows: RowBatch = []
     for (; places[next] === to; next++) rows.push(to.inside(given[next]!))
     const inner: Progress = { at: 0 }
     try {
-      for (const row of yield* insertRows(run.partition(to), rows, x, inner, true)) written.push(asReturned(to, row))
+      for (const row of yield* insertRows(run.partition(to), rows, x, inner, true, writing))
+        written.push(asReturned(to, row))
     } finally {
       if (progress !== undefined) progress.at = from + inner.at
     }
@@ -243,6 +246,7 @@ function* writeRows(
   x: Execution,
   progress: Progress | undefined,
   routed: boolean,
+  pace: Pace,
 ): Generator<Pause, RowBatch, undefined> {
   const keys: Key[] = []
   let isNew = false
@@ -256,10 +260,9 @@ function* writeRows(
     }
     isNew = ascending && !x.txn.anyIn({ from: keys[0]!, to: successor(keys[keys.length - 1]!) })
   }
-  const pace = new Pace(x)
-  const wholeUntil = rows.length > 1 ? performance.now() + WHOLE_BATCH_MS : 0
+  let wholeUntil: number | undefined
   for (let i = 0; i < rows.length; i++) {
-    if (i > 0 && pace.over() && performance.now() > wholeUntil) {
+    if (i > 0 && pace.over() && performance.now() > (wholeUntil ??= performance.now() + WHOLE_BATCH_MS)) {
       yield SLICE_OVER
       isNew &&= !x.txn.anyIn({ from: keys[i]!, to: successor(keys.at(-1)!) })
     }
