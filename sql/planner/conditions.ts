@@ -4,6 +4,7 @@ import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, FunctionRow, OperatorRow } from '../catalog/catalog.ts'
 import { hasDomainRules } from '../catalog/types/domains.ts'
 import type { Expression } from '../plan/expression.ts'
+import type { FromItem } from '../plan/query.ts'
 import { forEachChild, nodesOf, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import type { Level } from './level.ts'
@@ -58,8 +59,8 @@ export function callsVolatile(level: Level, tree: unknown): boolean {
   return Object.values(tree).some((each) => callsVolatile(level, each))
 }
 
-/** What it does with this level's columns succeeds for all their values. */
-export const neverFails = (catalog: Catalog, e: Expression): boolean =>
+/** What it does with this level's columns is leakproof: it may see rows that a policy hides. */
+export const tellsNothing = (catalog: Catalog, e: Expression): boolean =>
   !some(e, (node) => {
     if (SILENT.has(node.kind) || relationsIn(node).size === 0) return false
     if (node.kind === 'relabel') return hasDomainRules(catalog, node.type)
@@ -79,6 +80,10 @@ export const runsForEachRow = (e: Expression): boolean =>
 /** The parts of a condition that must all hold. */
 export const conjuncts = (e: Expression | undefined): Expression[] =>
   e === undefined ? [] : e.kind === 'and' ? e.args.flatMap(conjuncts) : [e]
+
+/** Those of all its joins. */
+export const conditionsIn = (item: FromItem): Expression[] =>
+  item.kind === 'relation' ? [] : [...conjuncts(item.on), ...conditionsIn(item.left), ...conditionsIn(item.right)]
 
 /**
  * The conditions on a view and those inside it, each in their order. A cast outside comes after the test inside that it counts on, as
@@ -111,7 +116,7 @@ export function guardsFirst(catalog: Catalog, conditions: readonly Expression[])
   return [...conditions.slice(0, first), ...ahead, ...rest.filter((e) => !ahead.has(e))]
 }
 
-/** Whatever the columns and parameters hold. It may still tell of a row by the time that it takes, unlike `neverFails`. */
+/** Whatever the columns and parameters hold. It may still tell of a row by the time that it takes, unlike `tellsNothing`. */
 export const cannotFail = (catalog: Catalog, e: Expression): boolean => !some(e, (node) => !isTotal(catalog, node))
 
 /** The same but for the values in it that read no row. */
@@ -162,7 +167,7 @@ export function aheadOfGuards(
   guards: readonly Expression[],
 ): Expression[] {
   if (!guards.some((e) => workOf(e) >= USERS_CALL || runsForEachRow(e))) return []
-  return conditions.filter((e) => workOf(e) < USERS_CALL && neverFails(catalog, e) && !some(e, mayFailAlone))
+  return conditions.filter((e) => workOf(e) < USERS_CALL && tellsNothing(catalog, e) && !some(e, mayFailAlone))
 }
 
 /** In calls of built-in functions. */

@@ -11,7 +11,7 @@ import { collationOf } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { isByValue, isVolatile, neverFails, relationsIn, workOf } from '../conditions.ts'
+import { isByValue, isVolatile, relationsIn, tellsNothing, workOf } from '../conditions.ts'
 import { INTEGERS } from '../estimate.ts'
 import type { JoinContext } from './join-pair.ts'
 
@@ -116,7 +116,7 @@ export function linksOf(c: JoinContext, equality: Expression): Link[] {
   const isAlike = (x.type === y.type && x.type !== OID.record) || (INTEGERS.has(x.type) && INTEGERS.has(y.type))
   if (!isAlike || collationOf(x) !== collationOf(y) || relationsIn(equality).size < 2) return []
   // A cast to a domain may have checks, which other rows fail.
-  const isColumn = (e: Expression): boolean => stripRelabel(e).kind === 'var' && neverFails(c.level.shared.catalog, e)
+  const isColumn = (e: Expression): boolean => stripRelabel(e).kind === 'var' && tellsNothing(c.level.shared.catalog, e)
   if (!isColumn(x) || !isColumn(y)) return []
   return [
     { equality, from: x, to: y },

@@ -6,8 +6,8 @@
  * Hashing reads rows that nobody asks for, so it is chosen only where it clearly costs less, and where none of them can fail.
  */
 import type { Expression } from '../../plan/expression.ts'
-import type { FromItem, Query } from '../../plan/query.ts'
-import { conjuncts, neverFails, relationsIn, runsForEachRow } from '../conditions.ts'
+import type { Query } from '../../plan/query.ts'
+import { conditionsIn, conjuncts, relationsIn, runsForEachRow, tellsNothing } from '../conditions.ts'
 import { COST, type Estimator } from '../estimate.ts'
 import type { Level } from '../level.ts'
 
@@ -38,10 +38,10 @@ export const hashingPays =
     const inner = exists.query
     const [table, other] = inner.relations
     if (table?.kind !== 'table' || other !== undefined || inner.from[0]?.kind !== 'relation') return false
-    if (![...keys, ...rest].every((e) => neverFails(catalog, e))) return false
+    if (![...keys, ...rest].every((e) => tellsNothing(catalog, e))) return false
     const outer = query.relations[Math.min(...relationsIn(exists))]
     if (outer?.kind !== 'table') return false
-    const before = [...conditions.flatMap(conjuncts), ...query.from.flatMap(conditionsOf)].filter(
+    const before = [...conditions.flatMap(conjuncts), ...query.from.flatMap(conditionsIn)].filter(
       (e) => relationsIn(e).size === 1 && !runsForEachRow(e),
     )
     const asking = estimator.rowsOf(outer.oid) * estimator.share(before, query.relations)
@@ -59,9 +59,6 @@ export const hashingPays =
 
 const isOfAllRows = ({ limit, groupBy, relations }: Query): boolean =>
   limit === undefined && groupBy.length === 0 && relations.filter(({ kind }) => kind !== 'values').length === 1
-
-const conditionsOf = (item: FromItem): Expression[] =>
-  item.kind === 'relation' ? [] : [...conjuncts(item.on), ...conditionsOf(item.left), ...conditionsOf(item.right)]
 
 export function hasIndexOn(level: Level, query: Query, e: Expression): boolean {
   const column = e.kind === 'relabel' ? e.arg : e

@@ -28,13 +28,14 @@ import { OID } from '../../types/oids.ts'
 import {
   callsVolatile,
   collectRelations,
+  conditionsIn,
   conjunction,
   conjuncts,
   inOrderOfWork,
   isVolatile,
-  neverFails,
   relationsIn,
   runsForEachRow,
+  tellsNothing,
   workOf,
 } from '../conditions.ts'
 import { alikeKeys } from '../join/alike-keys.ts'
@@ -548,7 +549,7 @@ export function pullUpSublinks(
 /** A view's IN is asked before a cast outside of the view, which may count on that. As a join it would come after. */
 const mayGuard = ({ shared }: Level, guard: Expression, outside: readonly Expression[]): boolean =>
   !runsForEachRow(guard) &&
-  outside.some((e) => workOf(e) > 1 && within(e, relationsIn(guard)) && !neverFails(shared.catalog, e))
+  outside.some((e) => workOf(e) > 1 && within(e, relationsIn(guard)) && !tellsNothing(shared.catalog, e))
 
 /** The relation is in it, and no outer join pads it. */
 function keeps(item: FromItem, relation: number): boolean {
@@ -654,9 +655,6 @@ function withoutConditions(item: FromItem, isTaken: (e: Expression) => boolean, 
   taken.push(...all.filter(isTaken))
   return { ...item, left, right, on: all.some(isTaken) ? conjunction(all.filter((e) => !isTaken(e))) : item.on }
 }
-
-export const conditionsIn = (item: FromItem): Expression[] =>
-  item.kind === 'relation' ? [] : [...conjuncts(item.on), ...conditionsIn(item.left), ...conditionsIn(item.right)]
 
 /** A table of fewer rows is read in no time. */
 const LOOKED_UP_ROWS_MIN = 2000

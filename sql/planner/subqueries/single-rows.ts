@@ -14,9 +14,18 @@ import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query } from '../../plan/query.ts'
 import { forEachChild, nodesOf, replaceVars, sameExpression, some, type TreeNode } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { callsVolatile, cannotFail, conjuncts, isVolatile, relationsIn, takesAllRows, workOf } from '../conditions.ts'
+import {
+  callsVolatile,
+  cannotFail,
+  conditionsIn,
+  conjuncts,
+  isVolatile,
+  relationsIn,
+  takesAllRows,
+  workOf,
+} from '../conditions.ts'
 import type { Level } from '../level.ts'
-import { conditionsIn, emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
+import { emptied, isLarge, joinAll, lowerOuter, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
 
 export function withoutSingleRows(level: Level, given: Query): Query {
   const isPlain = given.command !== 'insert' && given.command !== 'merge' && given.groupingSets === undefined
