@@ -355,8 +355,8 @@ export class Membership {
 
   async #handOver(target: NodeId): Promise<void> {
     const { agreement, holders, self } = this.#roster
-    // The next primary's commits wait for this node from the first.
-    if (awaitedBy(agreement, holders, self).has(target))
+    // The next primary's commits wait for this node from the first, even if this one's do not wait for it yet.
+    if (awaitedBy({ ...agreement, inStep: [self] }, holders, target).has(self))
       await this.agree(({ inStep }) => ({ inStep: [...new Set([...inStep, self])] }))
     if (this.#roster.group.members.voters.has(target))
       await this.#betweenCommits(() => this.#roster.group.transfer(target))
@@ -407,7 +407,11 @@ export class Membership {
   }
 
   async #change(steps: () => readonly MembersStep[], data: () => Uint8Array, isDone: () => boolean): Promise<void> {
-    for (let waited = 0; !isDone(); waited += 10) {
+    // What holds now may be undone by a change that is in the log already.
+    let isBehindAnother = true
+    for (let waited = 0; ; waited += 10) {
+      isBehindAnother &&= this.#roster.group.isChangingMembers
+      if (!isBehindAnother && isDone()) return
       if (this.#roster.group.logRole.kind !== 'leader')
         throw sqlError('25006', 'only the primary changes the nodes of a cluster', {
           hint: this.#primaryHint,

@@ -1,0 +1,59 @@
+/** Of two nodes, the one that takes over waits for the other from its first commit, whatever was being agreed just before. */
+import { expect, test } from 'vitest'
+import { Membership, type MembershipOptions } from '../../server/cluster/members/membership.ts'
+import { type Agreement, FIRST_AGREEMENT, readAgreement } from '../../server/cluster/members/policy.ts'
+
+/** Node 1 leads and has the only vote. As in Raft, a change takes a moment, and one that is proposed meanwhile is dropped. */
+function twoNodes(inStep: number[]) {
+  const members = { voters: new Set([1]), outgoing: new Set(), learners: new Set([2]) }
+  const group = {
+    members,
+    leader: 1,
+    logRole: { kind: 'leader' },
+    last: { index: 0 },
+    applied: 0,
+    isChangingMembers: false,
+    lagBytes: () => 0,
+    progress: () => new Map([[2, { match: group.applied }]]),
+    changeMembers(_: unknown, data: Uint8Array) {
+      group.last.index++
+      if (group.isChangingMembers) return
+      group.isChangingMembers = true
+      setTimeout(() => {
+        if (data.length > 0) roster.agreement = readAgreement(data)
+        else group.leader = 2
+        group.applied = group.last.index
+        group.isChangingMembers = false
+      })
+    },
+  }
+  const agreement: Agreement = { ...FIRST_AGREEMENT, inStep }
+  const roster = { self: 1, agreement, members, holders: members, group, hasCaughtUp: () => true, nameOf: String }
+  const membership = new Membership({
+    roster,
+    mesh: { silence: () => 0 },
+    log: { info() {} },
+    kv: () => ({ handOver: (transfer: (drained: Promise<void>) => unknown) => transfer(Promise.resolve()) }),
+    isReplica: () => false,
+    syncTimeoutMs: () => 60_000,
+    clusterTimeoutMs: () => 60_000,
+  } as unknown as MembershipOptions)
+  return { roster, membership }
+}
+
+test.each([
+  ['the primary is taking itself off the list', [1, 2]],
+  ['the replica is being put on it', []],
+])('a switchover while %s', async (_, inStep) => {
+  const { roster, membership } = twoNodes(inStep)
+  membership.look()
+  await membership.switchover(undefined)
+  expect(roster.group.leader).toBe(2)
+  expect(roster.agreement.inStep).toContain(1)
+})
+
+test('a policy is not taken for set while another is on its way', async () => {
+  const { roster, membership } = twoNodes([2])
+  await Promise.all([membership.agree({ replication: 'async' }), membership.agree({ replication: 'semi-sync' })])
+  expect(roster.agreement.replication).toBe('semi-sync')
+})
