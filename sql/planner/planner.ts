@@ -26,6 +26,8 @@ export interface PlannerOptions {
   readonly sizes: TableSizes
   /** For estimates only. */
   readonly peek?: Peek
+  /** About so many will be taken, though the plan has to give all. */
+  readonly rowsWanted?: number | undefined
   fold(e: Expression): Expression
   readonly tester: Tester
   readonly context: CallContext
@@ -56,7 +58,9 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
     enabled: options.enabled,
     applies: (rule) => options.disabledRules?.has(rule) !== true,
   }
-  const root = planQuery(new Level(undefined, shared, planQuery), query)
+  const level = new Level(undefined, shared, planQuery)
+  level.rowsWanted = options.rowsWanted
+  const root = planQuery(level, query)
   return {
     plan: root,
     outerSlots: shared.outerSlots,

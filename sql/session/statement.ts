@@ -393,7 +393,7 @@ export function planQuery(
   if (b.isOnlyExplained === true) checkAccess(host.catalog, host.context.userOid, b, query)
   else checkAllowed(host, b, query)
   const folded: FoldNotes = { hasError: false, bytes: 0 }
-  const plan = planOnly(host, allowed, peek, folded)
+  const plan = planOnly(host, allowed, { peek, folded })
   const views = viewLocks(host.catalog, b)
   const unread = unreadLocks(host.catalog, b, plan)
   const planned = views.length + unread.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks, ...unread] }
@@ -493,7 +493,7 @@ export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: r
   const mayShare = () => mode() === 'auto' && !seesKeysTwice(host)
   const kept = recent.find(values)
   if (kept !== undefined && mayShare()) return kept
-  const plan = (assumed: Assumed) => planOnly(host, allowed, values, undefined, assumed)
+  const plan = (assumed: Assumed) => planOnly(host, allowed, { peek: values, assumed })
   const all = () => Array.from(values, (value) => value ?? null)
   const own = fitting.planFor(values, mode, () => plan(all()))
   if (own === undefined) return prepared
@@ -547,17 +547,24 @@ function unpopulatedOf(catalog: Catalog, used: ReadonlySet<Oid>): string | undef
   return undefined
 }
 
-/** `peek`: values the parameters will have, for estimates. `assumed`: it runs with no others. */
+interface Foreseen {
+  /** Values that the parameters will have, for estimates. */
+  readonly peek?: readonly Value[] | undefined
+  /** It runs with no others. */
+  readonly assumed?: Assumed
+  readonly folded?: FoldNotes
+  readonly rowsWanted?: number
+}
+
 export function planOnly(
   host: StatementHost,
   query: Query,
-  peek?: readonly Value[],
-  folded?: FoldNotes,
-  assumed?: Assumed,
+  { peek, assumed, folded, rowsWanted }: Foreseen = {},
 ): PlannedStatement {
   const disabled = rulesIn(host.settings.get(DISABLED_RULES))
   const planned = plan(query, host.catalog, {
     sizes: host.sizes,
+    rowsWanted,
     tempNamespace: host.tempNamespace,
     peek: (e) => presentValue(e, host.catalog, host.context, peek),
     context: host.context,

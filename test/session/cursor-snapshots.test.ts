@@ -40,3 +40,38 @@ test('a FETCH that fails leaves no snapshot behind', async () => {
   await db.ask('rollback to s')
   expect(await keepsOldSnapshot()).toBe(false)
 })
+
+describe('a long sorted query', () => {
+  const SORTED = 'select id, note from jobs order by due'
+  beforeEach(async () => {
+    await db.ask(`create table jobs (id int primary key, due int unique, note text);
+      insert into jobs select n, n * 7 % 5003, 'old' from generate_series(1, 5000) n; analyze jobs`)
+  })
+  async function rowsRead(statement: string): Promise<number> {
+    const READ = "select 'read ' || seq_tup_read + idx_tup_fetch from pg_stat_user_tables where relname = 'jobs'"
+    const read = async () => Number(/read (\d+)/.exec(await db.ask(READ))![1])
+    const before = await read()
+    await db.ask(statement)
+    return (await read()) - before
+  }
+
+  test.each([
+    `begin; declare c cursor for ${SORTED}; fetch c; commit`,
+    `begin; declare c cursor for select * from jobs a join jobs b on b.id = a.due order by a.id; fetch c; commit`,
+    `do $$ declare r record; begin ${SORTED} into r; end $$`,
+    `do $$ declare r record; begin for r in ${SORTED} loop exit; end loop; end $$`,
+    `do $$ declare c cursor for ${SORTED}; r record; begin open c; fetch c into r; end $$`,
+  ])('is not read whole by %s', async (statement) => {
+    expect(await rowsRead(statement)).toSatisfy((rows) => rows > 0 && rows < 1000)
+    await db.ask('set cursor_tuple_fraction = 1')
+    expect(await rowsRead(statement)).toBeGreaterThanOrEqual(5000)
+  })
+
+  test('does not show what others commit and vacuum between its rows', async () => {
+    await db.ask(`begin; declare c cursor for ${SORTED}; fetch c`)
+    await db.ask("update jobs set due = -due, note = 'new'; delete from jobs where id % 2 = 0", 'writer')
+    await db.ask('select from jobs limit 1')
+    await db.ask('vacuum jobs', 'writer')
+    expect((await db.ask('fetch all c')).match(/old|new/g)).toEqual(Array(4999).fill('old'))
+  })
+})

@@ -28,7 +28,7 @@ import {
 import { compileUsing, textToRun } from './rows.ts'
 import { Scope, type Variable } from './scope.ts'
 import { columnsOfFields, SHOWING } from './source.ts'
-import { compileTaking, loopTargets, mayCommit, OpenRows, openRows } from './taking.ts'
+import { compileTaking, type Ending, endingOf, loopTargets, OpenRows, openRows } from './taking.ts'
 import { contextIn } from './texts.ts'
 import type { CursorArguments, FetchDirection, Fragment, Statement } from './tree.ts'
 
@@ -291,12 +291,13 @@ export function compileCursorLoop(
   const targets = loopTargets(c, loop.targets)
   const number = c.loops++
   const { query, scroll } = cursor.declaration
+  const ending = endingOf(c, loop)
   const mayBeNamed = CURSOR_USES.test(c.source)
   const ready = c.query(query, cursor.scope)
   const source = sourceOf(c, cursor.scope, query)
   c.emit((next) => (frame) => {
     fill(frame)
-    if (!mayBeNamed) return openLoop(c, frame, number, variable, ready(frame), next)
+    if (!mayBeNamed) return openLoop(frame, number, variable, ready(frame), ending(frame), next)
     return openPortal(frame, number, variable, source(frame), scroll, next)
   })
   compileTaking(c, loop, number, targets, compileAll)
@@ -343,10 +344,10 @@ function* portalRows(frame: Frame, name: string): Steps {
 }
 const NEXT: FetchDirection = { kind: 'relative', count: 1 }
 
-function* openLoop(c: Compiler, frame: Frame, number: number, variable: Variable, ready: Ready, next: number): Task {
+function* openLoop(frame: Frame, number: number, variable: Variable, ready: Ready, ending: Ending, next: number): Task {
   const name = frame.values[variable.slot] as string | null
   if (name !== null && frame.session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already in use`)
   ;(frame.loops[number] as OpenRows | undefined)?.close()
-  frame.loops[number] = yield* openRows(frame, ready, frame.values.slice(), mayCommit(c, frame))
+  frame.loops[number] = yield* openRows(frame, ready, frame.values.slice(), ending)
   return next
 }

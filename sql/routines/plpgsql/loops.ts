@@ -14,9 +14,10 @@ import {
   type CompileAll,
   compileBody,
   compileTaking,
+  type Ending,
+  endingOf,
   type Loop,
   loopTargets,
-  mayCommit,
   type OpenRows,
   openRows,
 } from './taking.ts'
@@ -134,6 +135,7 @@ function compileRows(c: Compiler, loop: StatementOf<'for-query' | 'for-execute'>
   const isText = loop.kind === 'for-execute'
   c.place(loop.line, isText ? 'at FOR over EXECUTE statement' : 'at FOR over SELECT rows')
   const number = c.loops++
+  const ending = endingOf(c, loop)
   if (isText) {
     const text = c.text(loop.text)
     const using = compileUsing(c, loop.using)
@@ -141,11 +143,11 @@ function compileRows(c: Compiler, loop: StatementOf<'for-query' | 'for-execute'>
       const sql = text(frame)
       const given = using(frame)
       const ready = dynamicCursor(frame, sql, given)
-      return open(frame, number, ready, given.values, mayCommit(c, frame), next)
+      return open(frame, number, ready, given.values, ending(frame), next)
     })
   } else {
     const query: (frame: Frame) => Ready = c.query(loop.query)
-    c.emit((next) => (frame) => open(frame, number, query(frame), frame.values.slice(), mayCommit(c, frame), next))
+    c.emit((next) => (frame) => open(frame, number, query(frame), frame.values.slice(), ending(frame), next))
   }
   compileTaking(c, loop, number, targets, compileAll)
 }
@@ -155,11 +157,11 @@ function* open(
   number: number,
   ready: Ready,
   parameters: readonly Value[],
-  whole: boolean,
+  ending: Ending,
   next: number,
 ): Task {
   ;(frame.loops[number] as OpenRows | undefined)?.close()
-  frame.loops[number] = yield* openRows(frame, ready, parameters, whole)
+  frame.loops[number] = yield* openRows(frame, ready, parameters, ending)
   return next
 }
 

@@ -33,6 +33,7 @@ import {
   type Statement,
   toLast,
 } from '../../session/statement.ts'
+import { forFirstRows } from '../../session/utilities/cursor-plans.ts'
 import { executeParameters, preparedStatement } from '../../session/utilities/prepare.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -229,6 +230,8 @@ export interface Demand {
   readonly isLazy?: boolean
   /** A query that changes no rows stops after this many. */
   readonly wanted?: number
+  /** The first rows may be all that is taken. */
+  readonly mayStop?: boolean
 }
 
 /**
@@ -238,7 +241,12 @@ export function* queryRows<F extends Asking>(
   frame: F,
   planned: Planned<F>,
   given: readonly Value[],
-  { isCursor = false, isLazy = false, wanted = Number.POSITIVE_INFINITY }: Demand = {},
+  {
+    isCursor = false,
+    isLazy = false,
+    wanted = Number.POSITIVE_INFINITY,
+    mayStop = Number.isFinite(wanted),
+  }: Demand = {},
 ): Steps {
   const { session } = frame
   const parameters = planned.parameters ?? given
@@ -251,6 +259,7 @@ export function* queryRows<F extends Asking>(
     if (prepared.catalogVersion === catalogVersion) break
   }
   prepared = fittedTo(session, prepared, parameters)
+  if (mayStop) prepared = forFirstRows(session, prepared)
   const { writes, command, outerSlots } = prepared.planned
   if (prepared.unpopulated !== undefined)
     throw sqlError('55000', `materialized view "${prepared.unpopulated}" has not been populated`, {

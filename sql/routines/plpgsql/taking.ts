@@ -3,7 +3,7 @@
 import type { ReadView } from '../../../storage/kv/kv.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause, RowBatch } from '../../executor/operator.ts'
-import { readsAgain, runsOnDemand } from '../../session/utilities/cursors.ts'
+import { mayBeReadLater, readsAgain, runsOnDemand } from '../../session/utilities/cursor-plans.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { assignRow, type Columns, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
@@ -83,14 +83,29 @@ export class OpenRows {
   }
 }
 
-/** Whether the transaction may end while a loop is open. */
-export const mayCommit = (c: Compiler, frame: Frame): boolean =>
-  c.endsTransactions || (c.callsProcedures && frame.isTop)
+/** What may happen while a loop is open. */
+export type Ending = 'commit' | 'exit' | undefined
 
-export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value[], whole: boolean) {
+export function endingOf(c: Compiler, loop: Loop): (frame: Frame) => Ending {
+  const otherwise = mayLeave(loop.body) ? 'exit' : undefined
+  return (frame) => (c.endsTransactions || (c.callsProcedures && frame.isTop) ? 'commit' : otherwise)
+}
+
+const mayLeave = (part: unknown): boolean =>
+  typeof part === 'object' &&
+  part !== null &&
+  (('kind' in part && (part.kind === 'exit' || part.kind === 'return')) || Object.values(part).some(mayLeave))
+
+export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value[], ending: Ending) {
   const { session } = frame
-  const isLazy = !whole && !('utility' in ready) && runsOnDemand(ready.prepared, session.catalog)
-  const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, { isCursor: true, isLazy })
+  const whole = ending === 'commit'
+  const mayStop = ending === 'exit' && !('utility' in ready) && mayBeReadLater(ready.prepared, session.catalog)
+  const isLazy = mayStop || (!whole && !('utility' in ready) && runsOnDemand(ready.prepared, session.catalog))
+  const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, {
+    isCursor: true,
+    isLazy,
+    mayStop,
+  })
   if (isLazy) return new OpenRows(columns, fetched(frame, steps)).over(frame, ready)
   if ('utility' in ready || (!whole && !readsAgain(ready.prepared.planned.plan, session.catalog)))
     return new OpenRows(columns, steps).over(frame, ready)

@@ -13,7 +13,7 @@ export interface SettingEffect {
 const WORKS: ReadonlySet<string> = new Set(
   `DateStyle IntervalStyle TimeZone application_name array_nulls authentication_timeout autovacuum
    autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_naptime backslash_quote bytea_output
-   check_function_bodies client_encoding client_min_messages data_directory deadlock_timeout
+   check_function_bodies client_encoding client_min_messages cursor_tuple_fraction data_directory deadlock_timeout
    default_text_search_config default_transaction_deferrable default_transaction_isolation
    default_transaction_read_only enable_hashjoin enable_indexscan enable_mergejoin enable_nestloop
    enable_bitmapscan enable_partitionwise_aggregate enable_partitionwise_join plan_cache_mode
@@ -32,6 +32,7 @@ const WORKS: ReadonlySet<string> = new Set(
 
 /** What one that works leaves out. */
 const LIMITS: Readonly<Record<string, string>> = {
+  cursor_tuple_fraction: 'below 1 it is as 0.1',
   huge_pages: 'transparent ones, where the kernel has them; on is as try',
   log_autovacuum_min_duration: 'tells of ANALYZE: there is no vacuum that runs by itself',
   log_error_verbosity: 'verbose adds the SQLSTATE and the place where PostgreSQL raises an error; not that of RAISE',

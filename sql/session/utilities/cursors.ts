@@ -5,24 +5,20 @@
  *   one scan of rows, streamed   the scan is opened by DECLARE and keeps its snapshot; FETCH reads on
  *   FOR UPDATE and its kin       DECLARE keeps the snapshot; FETCH goes back to it, reads, and locks what it gives
  *   what looks late              the same: a STABLE function, a volatile one in the select list, a scan in a later branch of a UNION ALL
- *   more than that               run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file): also what
- *                                gets rows as an index names them, what scans in a loop, and a trigger's transition tables
+ *   a long join or index scan    the same, where it asks nothing of the session
+ *   all else                     run whole by DECLARE, its rows kept (in memory up to work_mem, then in a file)
  *   what writes                  only by PL/pgSQL's OPEN: run whole by the first FETCH
  *
  * A cursor that may move backwards keeps the rows it has read. WITH HOLD reads the rest when its transaction commits.
  */
+
 import type { DeclareCursorStmt, FetchDirection, FetchStmt } from '@pgsql/types'
-import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Catalog } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
-import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
+import { hasEffects, modifies } from '../../executor/effects.ts'
 import { compileEnv, compilePlan } from '../../executor/executor.ts'
 import { rowsAtOnce } from '../../executor/memory/memory.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { MutableRow } from '../../executor/operator.ts'
-import { inputsOf } from '../../plan/inputs.ts'
-import type { Plan } from '../../plan/plan.ts'
-import { subplansOf } from '../../planner/explain/explain.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
@@ -43,11 +39,14 @@ import {
 } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
+import { forFirstRows, mayBeReadLater, readsTransitions, runsOnDemand, scans, scrollsUnasked } from './cursor-plans.ts'
 import { innerQuery, rowSink } from './query.ts'
 
 const OPTION = { binary: 1, scroll: 2, noScroll: 4, hold: 32 } as const
 const FIRST_PIECE = 16 // before it is known how wide they are
 const PIECE = 1024 // rows read at once: the client's pace is asked for in between
+
+export const isHeld = ({ options = 0 }: DeclareCursorStmt): boolean => (options & OPTION.hold) !== 0
 
 export function registerCursors(): void {
   define('DeclareCursorStmt', declare)
@@ -138,7 +137,7 @@ function declare(
   const options = node.options ?? 0
   const has = (option: keyof typeof OPTION): boolean => (options & OPTION[option]) !== 0
   if (has('scroll') && has('noScroll')) throw sqlError('42P11', 'cannot specify both SCROLL and NO SCROLL')
-  const hold = has('hold')
+  const hold = isHeld(node)
   if (hold) refuseRestricted(session, 'create a cursor WITH HOLD')
   else requireBlock(session, call, 'DECLARE CURSOR')
   if (session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already exists`)
@@ -152,11 +151,12 @@ function declare(
   }
   if (writes && statement.isOpened !== true)
     throw sqlError('0A000', 'DECLARE CURSOR must not contain data-modifying statements in WITH')
-  const { prepared, keys } = writes
+  const { prepared: whole, keys } = writes
     ? { prepared: inner.prepared, keys: [] }
     : keyed(session, inner.prepared, (moved) => {
         cursor.keys = moved
       })
+  const prepared = hold ? whole : forFirstRows(session, whole, keyedPlans.get(whole.query)?.query)
   const { plan } = prepared.planned
   const strength = prepared.query.rowLocks[0]?.strength
   if (strength !== undefined) {
@@ -173,7 +173,7 @@ function declare(
   const cursor: CursorState = {
     ...newCursor(statement, nextSequence(session)),
     hold,
-    scroll: has('scroll') || (!has('noScroll') && strength === undefined && (scansBackwards(plan) || searches(plan))),
+    scroll: has('scroll') || (!has('noScroll') && strength === undefined && scrollsUnasked(whole.planned.plan)),
     binary: has('binary'),
     keys,
   }
@@ -199,7 +199,8 @@ function declare(
         callsInPlace(prepared, session.catalog)
       const onDemand =
         prepared.planned.writes.length === 0 &&
-        runsOnDemand(prepared, session.catalog) &&
+        (runsOnDemand(prepared, session.catalog) ||
+          (opens > 1 && !hold && mayBeReadLater(prepared, session.catalog))) &&
         (!isFleeting || hasEffects(plan, session.catalog))
       if (strength !== undefined || callsOnFetch || onDemand) cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)
@@ -275,7 +276,7 @@ function planWithKeys(session: Backend, prepared: PreparedQuery) {
   if (found === undefined) return undefined
   const allowed = forPlanner(session, bindContext(session, '', [], true), found.query, prepared.callsRoutine)
   const planned = { ...planOnly(session, allowed), locks: prepared.planned.locks }
-  return { planned, operator: compilePlan(planned.plan, compileEnv(session.catalog, 'often')), keys: found.keys }
+  return { planned, operator: compilePlan(planned.plan, compileEnv(session.catalog, 'often')), ...found }
 }
 
 const LOCK_CLAUSES = {
@@ -284,91 +285,6 @@ const LOCK_CLAUSES = {
   share: 'FOR SHARE',
   'key-share': 'FOR KEY SHARE',
 } as const
-
-const belowPlans = new WeakMap<Plan, readonly Plan[]>()
-function below(plan: Plan): readonly Plan[] {
-  let plans = belowPlans.get(plan)
-  if (plans === undefined)
-    belowPlans.set(plan, (plans = [...inputsOf(plan), ...subplansOf(plan).map((subplan) => subplan.plan)]))
-  return plans
-}
-
-const readsTransitions = (plan: Plan): boolean => plan.kind === 'transition-scan' || below(plan).some(readsTransitions)
-
-/**
- * How often a plan looks into what is stored, once it has begun: 1 is one scan, which keeps what it saw when it was opened; 2
- * is more than once, also in a loop, and by keys that an index names on the way.
- */
-function scans(plan: Plan, catalog: Catalog): number {
-  const inside = below(plan).reduce((sum, input) => sum + scans(input, catalog), 0)
-  switch (plan.kind) {
-    case 'seq-scan':
-      return 1 + inside
-    case 'index-scan':
-      return (holdsRows(plan.index, catalog) && !plan.bounds.equal.some((each) => each.kind === 'any') ? 1 : 2) + inside
-    case 'bitmap-scan':
-    case 'nearest-scan':
-    case 'vector-scan':
-    case 'virtual-scan':
-    case 'lock-rows':
-      return 2
-    case 'nested-loop':
-      return scans(plan.inner, catalog) > 0 ? 2 : inside
-    case 'recursive-union':
-      return scans(plan.step, catalog) > 0 ? 2 : inside
-    default:
-      return inside > 0 && below(plan).length > inputsOf(plan).length ? 2 : inside
-  }
-}
-
-/** Whether rows that are read later could differ from what they were when the plan began. */
-export const readsAgain = (plan: Plan, catalog: Catalog): boolean => scans(plan, catalog) > 1
-
-/** Its one scan may be opened behind the first rows, or a function may read for any row. */
-function looksLate({ planned: { plan }, callsRoutine }: PreparedQuery, catalog: Catalog): boolean {
-  const hasParts = (node: Plan): boolean =>
-    node.kind === 'append' || node.kind === 'with' || inputsOf(node).some(hasParts)
-  const count = scans(plan, catalog)
-  return count <= 1 && (callsRoutine || (count === 1 && hasParts(plan)))
-}
-
-/** Whether each FETCH goes back to the snapshot. Side effects wait until then, so it must never have to start over or run to its end. */
-export function runsOnDemand(prepared: PreparedQuery, catalog: Catalog): boolean {
-  const { plan } = prepared.planned
-  if (prepared.suspends || prepared.unpopulated !== undefined || modifies(plan)) return false
-  return hasEffects(plan, catalog) ? !hasEffectsInSubquery(plan, catalog) : looksLate(prepared, catalog)
-}
-
-const holdsRows = (index: Oid, catalog: Catalog): boolean => catalog.relation(index)?.index?.clustered === true
-
-/** Its cursor scrolls as it would over the sort that the search stands for. */
-const searches = (plan: Plan): boolean => plan.kind === 'vector-scan' || inputsOf(plan).some(searches)
-
-/** Plans that PostgreSQL can run backwards (ExecSupportsBackwardScan): their cursors scroll without being asked to. */
-function scansBackwards(plan: Plan): boolean {
-  switch (plan.kind) {
-    case 'seq-scan':
-    case 'index-scan':
-    case 'virtual-scan':
-    case 'function-scan':
-    case 'values':
-    case 'cte-scan':
-    case 'transition-scan':
-    case 'sort':
-    case 'materialize':
-      return true
-    case 'append':
-      return plan.keys === undefined && plan.inputs.every(scansBackwards)
-    case 'filter':
-    case 'project':
-    case 'limit':
-      return scansBackwards(plan.input)
-    case 'with':
-      return scansBackwards(plan.body)
-    default:
-      return false
-  }
-}
 
 /** Reads the first batch, so that the scan is open, and gives nothing of it yet. */
 async function openScans(session: Backend, portal: Portal, sink: Sink): Promise<void> {

@@ -1,4 +1,5 @@
 /** EXPLAIN (PostgreSQL 15 manual, SQL commands): what is asked for, the plan, and with ANALYZE a run whose rows go nowhere. */
+
 import type { ExplainStmt, Node } from '@pgsql/types'
 import { survivors } from '../../catalog/partitions/prune.ts'
 import { type BufferUse, type Instrument, Instruments, type TriggerCalls, usedSince } from '../../executor/operator.ts'
@@ -17,6 +18,8 @@ import { allSettings } from '../settings/definitions.ts'
 import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } from '../statement.ts'
 import { shownPlan } from '../threads/parallel.ts'
 import { define, type UtilityCall, utilityFor } from '../utility.ts'
+import { forFirstRows } from './cursor-plans.ts'
+import { isHeld } from './cursors.ts'
 import { executeParameters, preparedStatement } from './prepare.ts'
 import { innerQuery, lockTables, rowSink } from './query.ts'
 
@@ -113,7 +116,10 @@ function planned(
     const parameters = executeParameters(session, node.ExecuteStmt, prepared.parameterTypes, statement, call.parameters)
     return { prepared: fittedTo(session, prepared, parameters), parameters, statement: inner }
   }
-  if ('DeclareCursorStmt' in node) return planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
+  if ('DeclareCursorStmt' in node) {
+    const whole = planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
+    return whole === undefined || isHeld(node.DeclareCursorStmt) ? whole : { ...whole, prepared: forFirstRows(session, whole.prepared) }
+  }
   if ('CreateTableAsStmt' in node) {
     const query = node.CreateTableAsStmt.query!
     const name = isRun && 'ExecuteStmt' in query ? query.ExecuteStmt.name : undefined
