@@ -124,7 +124,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#log = log
     this.#onClose = onClose
     this.sink = new WireSink(wire.output, this)
-    this.idleSink = new IdleSink(this.sink, wire.output)
+    this.idleSink = new IdleSink(this.sink, wire.output, (error) => this.terminate(error))
   }
 
   get session(): Session | undefined {

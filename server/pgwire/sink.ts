@@ -5,7 +5,7 @@
  */
 
 import type { Field, Format, Session, Sink } from '../../sql/session/session.ts'
-import { type Notice, sqlError } from '../../sql/types/error.ts'
+import { type Notice, sqlError, tooFarBehind } from '../../sql/types/error.ts'
 import type { TypeContext } from '../../sql/types/type.ts'
 import type { Row } from '../../sql/types/value.ts'
 import * as messages from './messages.ts'
@@ -177,13 +177,17 @@ export class WireSink implements Sink {
   }
 }
 
+const HELD_BYTES_MAX = 2 ** 30
+
 /** Asynchronous notices while no statement runs: written beside the results and sent at the end of the turn. */
 export class IdleSink implements Sink {
   readonly #sink: WireSink
   readonly #output: Output
+  readonly #terminate: (error: Error) => void
   #scheduled = false
 
-  constructor(sink: WireSink, output: Output) {
+  constructor(sink: WireSink, output: Output, terminate: (error: Error) => void) {
+    this.#terminate = terminate
     this.#sink = sink
     this.#output = output
   }
@@ -194,7 +198,9 @@ export class IdleSink implements Sink {
   }
   notification(pid: number, channel: string, payload: string): void {
     this.#sink.notification(pid, channel, payload)
-    this.#flushSoon()
+    this.#output.spill()
+    if (this.#output.heldBytes > HELD_BYTES_MAX) this.#terminate(tooFarBehind())
+    else this.#flushSoon()
   }
   parameterStatus(name: string, value: string): void {
     this.#sink.parameterStatus(name, value)
@@ -205,10 +211,14 @@ export class IdleSink implements Sink {
   #flushSoon(): void {
     if (this.#scheduled) return
     this.#scheduled = true
-    setImmediate(() => {
+    const flush = (): void => {
       this.#scheduled = false
       this.#output.flush()
-    })
+    }
+    // Each flush that the client does not take costs memory, however little is in it.
+    const slow = this.#output.flow()
+    if (slow === undefined) setImmediate(flush)
+    else slow.then(flush, flush)
   }
 
   fields(): void {

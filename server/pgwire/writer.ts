@@ -18,7 +18,7 @@ export const FLOW_BYTES = 256 * 1024
 const INITIAL_BYTES = 16 * 1024
 const KEEP_BYTES = 256 * 1024
 const POOL_MAX = 64
-/** Node's TLS never takes a write at once: a small one is copied, so that its buffer can be used again. */
+/** Neither Node's TLS nor a full socket takes a write at once: a small one is copied, so that its buffer can be used again. */
 const COPY_BYTES = 4096
 
 const pool: ResettableByteWriter[] = []
@@ -153,7 +153,7 @@ export class Output {
     if (length === 0 || socket.destroyed || !socket.writable) return true
     if (pumped !== undefined && socket.writableLength === 0) return pumped.send(buffer, length)
     const bytes = buffer.subarray(0, length)
-    const copied = this.#encrypted && bytes.length <= COPY_BYTES
+    const copied = (this.#encrypted || socket.writableLength > 0) && bytes.length <= COPY_BYTES
     socket.write(copied ? Buffer.from(bytes) : bytes)
     return copied || socket.writableLength === 0
   }
@@ -162,6 +162,11 @@ export class Output {
   spill(): void {
     const writer = this.#writer
     if (writer !== undefined && writer.length >= FLUSH_BYTES) this.flush()
+  }
+
+  /** Flushed, and not taken by the client. */
+  get heldBytes(): number {
+    return this.#socket.writableLength
   }
 
   /** undefined: go on. A promise: the client has not taken what was sent. Rejects with 08006 when it has gone. */

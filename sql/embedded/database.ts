@@ -236,6 +236,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly young = new YoungIndexes()
   readonly threads: Threads | undefined
   readonly lender: Lending | undefined
+  reloadedAt: number | undefined
   readonly startedAt = clockMicros()
   readonly routines = {
     run: runFunction,
@@ -284,6 +285,7 @@ class Node implements EmbeddedDatabase, Server {
     this.configuration = options.configuration
     this.#unfollow = this.configuration?.follow(() => {
       this.lender?.recall()
+      this.reloadedAt = clockMicros()
       settings.reload(options.settings, () => true)
       this.#autoanalyze?.reloaded()
       for (const backend of this.backends.values()) backend.reloadSettings()

@@ -101,6 +101,7 @@ export interface Server {
   /** Nothing can ever be written. */
   readonly isSnapshot: boolean
   readonly startedAt: number
+  readonly reloadedAt?: number | undefined
   readonly backends: ReadonlyMap<number, Backend>
   /** Users' functions: sql/routines. */
   readonly routines: {
@@ -803,7 +804,7 @@ export abstract class Backend implements ContextHost {
           ? sqlError('57P05', 'terminating connection due to idle-session timeout', { severity: 'FATAL' })
           : sqlError('25P03', 'terminating connection due to idle-in-transaction timeout', { severity: 'FATAL' })
       clearTimeout(this.#idleTimer)
-      this.#idleTimer = setTimeout(() => this.#terminateWith(message), idle)
+      this.#idleTimer = setTimeout(() => this.terminateWith(message), idle)
       this.#idleTimer.unref()
     }
   }
@@ -827,7 +828,7 @@ export abstract class Backend implements ContextHost {
   }
 
   endReader(): void {
-    this.#terminateWith(
+    this.terminateWith(
       sqlError('40001', 'terminating connection due to conflict with recovery', {
         severity: 'FATAL',
         detail: 'User query might have needed to see row versions that must be removed.',
@@ -836,14 +837,14 @@ export abstract class Backend implements ContextHost {
     )
   }
   terminate(): void {
-    this.#terminateWith(sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' }))
+    this.terminateWith(sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' }))
   }
   /** On a replica, where DROP DATABASE cannot wait for the sessions. */
   loseDatabase(): void {
     const fields = { severity: 'FATAL', detail: 'User was connected to a database that must be dropped.' } as const
-    this.#terminateWith(sqlError('57P04', 'terminating connection due to conflict with recovery', fields))
+    this.terminateWith(sqlError('57P04', 'terminating connection due to conflict with recovery', fields))
   }
-  #terminateWith(error: SqlError): void {
+  terminateWith(error: SqlError): void {
     if (this.#terminated !== undefined) return
     this.#terminated = error
     this.waits.wake()

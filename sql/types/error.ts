@@ -47,3 +47,10 @@ export interface Notice {
 
 /** A value's binary form ends too early. */
 export const insufficientData = (): SqlError => sqlError('08P01', 'insufficient data left in message')
+
+/** Ends a listener whose notifications would fill the memory that all sessions share. */
+export const tooFarBehind = (): SqlError =>
+  sqlError('54000', 'terminating connection because too many notifications are waiting for it', {
+    severity: 'FATAL',
+    hint: 'A session that listens has to end its transactions and read from its connection.',
+  })

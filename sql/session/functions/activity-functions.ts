@@ -116,6 +116,7 @@ const whole = ({ row, serial }: Activity): readonly Value[] =>
 function hidden({ row, pid, login }: Activity): readonly Value[] {
   const shown: Value[] = new Array<Value>(COLUMNS).fill(null)
   ;[shown[0], shown[1], shown[2], shown[5]] = [row[0]!, pid, login, '<insufficient privilege>']
+  shown[APPLICATION] = row[APPLICATION]!
   return shown
 }
 
@@ -222,6 +223,32 @@ function send(
   return true
 }
 
+function terminate(session: Backend, pid: number, timeoutMs: number): boolean {
+  if (timeoutMs < 0) throw sqlError('22003', '"timeout" must not be negative')
+  const tell = () => send(session, 'terminate', pid, ['terminate superuser process', 'process is being terminated'])
+  if (timeoutMs === 0) return tell()
+  // This may begin the statement anew, which must not happen inside the wait.
+  elsewhere(session)
+  return session.suspend(() => tell() && untilGone(session, pid, timeoutMs), 'Timeout') as boolean
+}
+
+const LOOK_MS = 10
+
+/** By then its locks are free and its temporary objects dropped. */
+async function untilGone(session: Backend, pid: number, timeoutMs: number): Promise<boolean> {
+  const { server, queryStart } = session
+  for (const end = performance.now() + timeoutMs; performance.now() < end; ) {
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+    const others = (await server.cluster?.sessionsElsewhere()) ?? []
+    if (!server.backends.has(pid) && !others.some((each) => each.pid === pid)) return true
+    const isCancelled = !session.running || session.queryStart !== queryStart
+    if (isCancelled) return false
+  }
+  const unit = timeoutMs === 1 ? 'millisecond' : 'milliseconds'
+  session.context.notice('WARNING', '01000', `backend with PID ${pid} did not terminate within ${timeoutMs} ${unit}`)
+  return false
+}
+
 const sessionById = (session: Backend, id: number): Backend | undefined => [...session.server.backends.values()][id - 1]
 /** pg_stat_get_backend_…(id): sessions counted from 1. */
 const byId = (get: (backend: Backend, session: Backend) => Value): FunctionBody =>
@@ -237,10 +264,7 @@ export const ACTIVITY_FUNCTIONS: FunctionTable = {
   pg_cancel_backend: ofSession((session, pid: number) =>
     send(session, 'cancel', pid, ['cancel superuser query', 'query is being canceled']),
   ),
-  pg_terminate_backend: ofSession((session, pid: number, timeout: Int64) => {
-    if (Number(timeout) < 0) throw sqlError('22003', '"timeout" must not be negative')
-    return send(session, 'terminate', pid, ['terminate superuser process', 'process is being terminated'])
-  }),
+  pg_terminate_backend: ofSession((session, pid: number, timeout: Int64) => terminate(session, pid, Number(timeout))),
   pg_stat_get_backend_idset: valuesOfSession((session) => [...session.server.backends.keys()].map((_, i) => i + 1)),
   pg_stat_get_backend_pid: byId((backend) => backend.pid),
   pg_stat_get_backend_dbid: byId((backend) => backend.databaseOid),

@@ -82,7 +82,7 @@ export const SERVER_FUNCTIONS: FunctionTable = {
   pg_backend_pid: ofSession((session) => session.pid),
   pg_client_encoding: ofSession((session) => session.settings.get('client_encoding')),
   pg_postmaster_start_time: ofSession((session) => session.server.startedAt),
-  pg_conf_load_time: ofSession((session) => session.server.startedAt),
+  pg_conf_load_time: ofSession(({ server }) => server.reloadedAt ?? server.startedAt),
   pg_is_in_recovery: ofSession((session) => session.server.cluster?.isReplica === true),
   pg_is_wal_replay_paused: scalar(() => {
     throw sqlError('55000', 'recovery is not in progress', {

@@ -5,8 +5,10 @@
  *     NOTIFY → pending of the transaction ──commit──► every listening session of the database: at once when it is idle,
  *                                                     else when its statement ends and it is outside of a transaction
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { sqlError } from '../../types/error.ts'
+import { sqlError, tooFarBehind } from '../../types/error.ts'
+import { heapBytesMax } from '../../types/heap.ts'
 import type { Backend, Server } from '../backend.ts'
 import type { Notified } from '../nodes/cluster.ts'
 import type { Marked } from '../transaction.ts'
@@ -86,8 +88,8 @@ class Notifications implements Marked {
   }
 
   #dropWaiting(isLeft: (channel: string) => boolean): void {
-    const kept = waiting.get(this.#session)?.filter(({ channel }) => !isLeft(channel))
-    if (kept !== undefined) waiting.set(this.#session, kept)
+    const backlog = waiting.get(this.#session)
+    if (backlog !== undefined) backlog.notifications = backlog.notifications.filter(({ channel }) => !isLeft(channel))
   }
 
   #tellElsewhere(changes: readonly Change[]): void {
@@ -137,17 +139,32 @@ export function hearFromElsewhere(server: Server, { pid, database, notifications
     }
 }
 
-const waiting = new WeakMap<Backend, Notification[]>()
+/** What a listener in a transaction has yet to hear. */
+interface Backlog {
+  notifications: Notification[]
+  bytes: number
+}
+const waiting = new WeakMap<Backend, Backlog>()
+
+/** With the objects that hold it. */
+const weightOf = ({ channel, payload }: Notification): number => 100 + bytesOf(channel) + bytesOf(payload)
+let backlogMax: number | undefined
 
 export function deliver(backend: Backend, notification: Notification): void {
-  const queue = waiting.get(backend)
-  if (queue !== undefined) queue.push(notification)
-  else waiting.set(backend, [notification])
-  backend.whenIdle((sink) => {
-    const ready = waiting.get(backend) ?? []
-    waiting.delete(backend)
-    for (const each of ready) sink?.notification(each.pid, each.channel, each.payload)
-  })
+  const known = waiting.get(backend)
+  const backlog = known ?? { notifications: [], bytes: 0 }
+  backlog.notifications.push(notification)
+  backlog.bytes += weightOf(notification)
+  if (known === undefined) {
+    waiting.set(backend, backlog)
+    backend.whenIdle((sink) => {
+      waiting.delete(backend)
+      for (const each of backlog.notifications) sink?.notification(each.pid, each.channel, each.payload)
+    })
+  } else if (notification.pid !== backend.pid && backlog.bytes > (backlogMax ??= heapBytesMax() / 4)) {
+    backlog.notifications = []
+    backend.terminateWith(tooFarBehind())
+  }
 }
 
 /** The room that PostgreSQL has for notifications that not everybody has heard. */
@@ -157,7 +174,7 @@ const QUEUE_BYTES = 8 * 2 ** 30
 export function queueUsage({ server }: Backend): number {
   let most = 0
   for (const backend of server.backends.values())
-    most = Math.max(most, waiting.get(backend)?.reduce((bytes, each) => bytes + sizeOf(each), 0) ?? 0)
+    most = Math.max(most, waiting.get(backend)?.notifications.reduce((bytes, each) => bytes + sizeOf(each), 0) ?? 0)
   return most / QUEUE_BYTES
 }
 
