@@ -16,8 +16,8 @@ const WIDENINGS: readonly (readonly [from: Oid, to: Oid, cast: number])[] = [
   [OID.timestamp, OID.timestamptz, 2028],
   [OID.float4, OID.float8, 311],
 ]
-/** `=` of money, bit and bit varying, which PostgreSQL joins by sorting. */
-const HASHED_HERE: ReadonlySet<number> = new Set([900, 1784, 1804])
+/** `=` of money, bit, bit varying and tsvector, which PostgreSQL joins by sorting. */
+const HASHED_HERE: ReadonlySet<number> = new Set([900, 1784, 1804, 3629])
 const DATE_BELOW = { oid: oid(1095), function: oid(1087) }
 const DATE_IS_FINITE = oid(1373)
 

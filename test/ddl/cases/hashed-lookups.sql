@@ -22,3 +22,5 @@ with c as materialized (table u) select sum((select min(id + t.a) from c where c
 select (with c as materialized (select id + g as id from u where id < 30) select sum((select c.id from c where c.id = t.id)) from t where id < 40) from generate_series(1, 3) g;
 update t set a = u.a from u where exists (select from link where x = t.id and y = u.id);
 select sum(a) from t;
+with v as materialized (select ('a' || g % 50 || case g % 3 when 0 then ':1' when 1 then ':1A' else '' end)::tsvector v from generate_series(1, 600) g)
+select count(*) from v a join v b using (v);
