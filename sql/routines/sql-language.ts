@@ -9,6 +9,7 @@
  * A volatile function sees what the transaction has written before, its own statements' included; the statement that calls it
  * does not see what it writes.
  */
+
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
@@ -33,6 +34,7 @@ import {
   type Statement,
   toLast,
 } from '../session/statement.ts'
+import { forFirstRows } from '../session/utilities/cursor-plans.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
@@ -212,7 +214,9 @@ export function* runSqlFunction(
       prepared = ready.prepared
       if (isLast) result = ready.result
     }
-    const steps = statementSteps(session, row, fittedTo(session, prepared, args), args)
+    const fitted = fittedTo(session, prepared, args)
+    const takesOne = isLast && !row.returnsSet && result.kind !== 'void'
+    const steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted) : fitted, args)
     const next = () => steps.next()
     // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
     const { query } = prepared

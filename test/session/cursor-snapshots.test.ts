@@ -61,6 +61,8 @@ describe('a long sorted query', () => {
     `do $$ declare r record; begin ${SORTED} into r; end $$`,
     `do $$ declare r record; begin for r in ${SORTED} loop exit; end loop; end $$`,
     `do $$ declare c cursor for ${SORTED}; r record; begin open c; fetch c into r; end $$`,
+    `begin; declare c cursor for ${SORTED} for update skip locked; fetch c; commit`,
+    `create or replace function next_job() returns record language sql as '${SORTED}'; select next_job()`,
   ])('is not read whole by %s', async (statement) => {
     expect(await rowsRead(statement)).toSatisfy((rows) => rows > 0 && rows < 1000)
     await db.ask('set cursor_tuple_fraction = 1')

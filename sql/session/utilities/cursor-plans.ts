@@ -4,14 +4,22 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
-import { hasEffects, hasEffectsInSubquery, isVolatilePlan, modifies } from '../../executor/effects.ts'
+import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
 import { compileEnv, compilePlan } from '../../executor/executor.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
-import { asksSession, runsElsewhere } from '../../planner/exchange/portable.ts'
+import { asksSession, everyPart, runsElsewhere } from '../../planner/exchange/portable.ts'
 import { subplansOf } from '../../planner/explain/explain.ts'
-import { bindContext, fittedTo, forPlanner, type PreparedQuery, planOnly, type StatementHost } from '../statement.ts'
+import {
+  bindContext,
+  callsOne,
+  fittedTo,
+  forPlanner,
+  type PreparedQuery,
+  planOnly,
+  type StatementHost,
+} from '../statement.ts'
 
 const belowPlans = new WeakMap<Plan, readonly Plan[]>()
 function below(plan: Plan): readonly Plan[] {
@@ -111,14 +119,21 @@ const FIRST_SHARE = 0.1
 const DETOUR_MAX = 5
 
 /** Not the catalog's or a vector index's: no snapshot holds those still. */
-const readsOnlyRows = (plan: Plan): boolean => runsElsewhere(plan) && below(plan).every(readsOnlyRows)
+const readsOnlyRows = (plan: Plan): boolean =>
+  (runsElsewhere(plan) || plan.kind === 'lock-rows') && below(plan).every(readsOnlyRows)
 
 const isLongAndPlain = ({ planned: { plan }, callsRoutine, suspends, unpopulated }: PreparedQuery): boolean =>
   plan.estimate.totalCost >= LONG_COST && !callsRoutine && !suspends && unpopulated === undefined && readsOnlyRows(plan)
 
 /** It is too long to be read ahead, and gives the same rows later under its snapshot. */
 export const mayBeReadLater = (prepared: PreparedQuery, catalog: Catalog): boolean =>
-  isLongAndPlain(prepared) && !asksSession(prepared.planned.plan, catalog)
+  isLongAndPlain(prepared) && isSteady(prepared.planned.plan, catalog)
+
+/** Its role and settings may be others by then. */
+const isSteady = (plan: Plan, catalog: Catalog): boolean =>
+  !asksSession(plan, catalog) &&
+  !hasEffectsInSubquery(plan, catalog) &&
+  everyPart(plan, (part) => !('op' in part && /user|role|schema/.test(String(part.op))))
 
 const earlyPlans = new WeakMap<Query, ReturnType<typeof planEarly>>()
 
@@ -126,7 +141,8 @@ const earlyPlans = new WeakMap<Query, ReturnType<typeof planEarly>>()
 export function forFirstRows(host: StatementHost, prepared: PreparedQuery, query = prepared.query): PreparedQuery {
   const { startupCost, totalCost } = prepared.planned.plan.estimate
   if (startupCost < LONG_COST || query.orderBy.length === 0 || query.limit !== undefined) return prepared
-  if (!isLongAndPlain(prepared) || isVolatilePlan(prepared.planned.plan, host.catalog)) return prepared
+  const volatile = { has: (fn: number) => host.catalog.function(fn as Oid)?.volatility === 'v' }
+  if (!isLongAndPlain(prepared) || callsOne(prepared.planned.plan, volatile)) return prepared
   if (prepared.catalogVersion !== host.catalog.version || host.settings.number('cursor_tuple_fraction') >= 1)
     return prepared
   if (!earlyPlans.has(query)) earlyPlans.set(query, planEarly(host, prepared, query))

@@ -46,7 +46,9 @@ const OPTION = { binary: 1, scroll: 2, noScroll: 4, hold: 32 } as const
 const FIRST_PIECE = 16 // before it is known how wide they are
 const PIECE = 1024 // rows read at once: the client's pace is asked for in between
 
-export const isHeld = ({ options = 0 }: DeclareCursorStmt): boolean => (options & OPTION.hold) !== 0
+/** Its rows are read when they are fetched, so it is planned for the first ones. */
+export const isReadLater = (session: Backend, { options = 0 }: DeclareCursorStmt, prepared: PreparedQuery): boolean =>
+  (options & OPTION.hold) === 0 && mayBeReadLater(prepared, session.catalog)
 
 export function registerCursors(): void {
   define('DeclareCursorStmt', declare)
@@ -137,7 +139,7 @@ function declare(
   const options = node.options ?? 0
   const has = (option: keyof typeof OPTION): boolean => (options & OPTION[option]) !== 0
   if (has('scroll') && has('noScroll')) throw sqlError('42P11', 'cannot specify both SCROLL and NO SCROLL')
-  const hold = isHeld(node)
+  const hold = has('hold')
   if (hold) refuseRestricted(session, 'create a cursor WITH HOLD')
   else requireBlock(session, call, 'DECLARE CURSOR')
   if (session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already exists`)
@@ -156,7 +158,8 @@ function declare(
     : keyed(session, inner.prepared, (moved) => {
         cursor.keys = moved
       })
-  const prepared = hold ? whole : forFirstRows(session, whole, keyedPlans.get(whole.query)?.query)
+  const mayStop = isReadLater(session, node, whole)
+  const prepared = mayStop ? forFirstRows(session, whole, keyedPlans.get(whole.query)?.query) : whole
   const { plan } = prepared.planned
   const strength = prepared.query.rowLocks[0]?.strength
   if (strength !== undefined) {
@@ -199,8 +202,7 @@ function declare(
         callsInPlace(prepared, session.catalog)
       const onDemand =
         prepared.planned.writes.length === 0 &&
-        (runsOnDemand(prepared, session.catalog) ||
-          (opens > 1 && !hold && mayBeReadLater(prepared, session.catalog))) &&
+        (runsOnDemand(prepared, session.catalog) || (opens > 1 && mayStop)) &&
         (!isFleeting || hasEffects(plan, session.catalog))
       if (strength !== undefined || callsOnFetch || onDemand) cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)

@@ -19,7 +19,7 @@ import { fieldOf, fittedTo, isQueryNode, type PreparedQuery, type Statement } fr
 import { shownPlan } from '../threads/parallel.ts'
 import { define, type UtilityCall, utilityFor } from '../utility.ts'
 import { forFirstRows } from './cursor-plans.ts'
-import { isHeld } from './cursors.ts'
+import { isReadLater } from './cursors.ts'
 import { executeParameters, preparedStatement } from './prepare.ts'
 import { innerQuery, lockTables, rowSink } from './query.ts'
 
@@ -118,7 +118,9 @@ function planned(
   }
   if ('DeclareCursorStmt' in node) {
     const whole = planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
-    return whole === undefined || isHeld(node.DeclareCursorStmt) ? whole : { ...whole, prepared: forFirstRows(session, whole.prepared) }
+    return whole === undefined || !isReadLater(session, node.DeclareCursorStmt, whole.prepared)
+      ? whole
+      : { ...whole, prepared: forFirstRows(session, whole.prepared) }
   }
   if ('CreateTableAsStmt' in node) {
     const query = node.CreateTableAsStmt.query!

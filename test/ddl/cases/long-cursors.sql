@@ -74,3 +74,15 @@ begin;
 declare c cursor for with recursive r (id) as (select 1 union all select a from r join t using (id)) table r;
 fetch 3 c;
 rollback;
+
+-- A queue.
+create function take() returns int language plpgsql as $$
+declare c cursor for select id from t order by a for update skip locked; taken int;
+begin
+  open c;
+  fetch c into taken;
+  delete from t where current of c;
+  close c;
+  return taken;
+end $$;
+select take() from generate_series(1, 4);
