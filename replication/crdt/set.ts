@@ -47,14 +47,20 @@ export class ORSet<T> {
     return this.#items.size
   }
 
+  /** By events, not by items: an object that has travelled as JSON is another object. */
   merge(other: ORSet<T>): void {
-    for (const item of new Set([...this.#items.keys(), ...other.#items.keys()])) {
-      const [own, others] = [this.#items.get(item), other.#items.get(item)]
-      const kept = new Map([...unremoved(own, others, other.#seen), ...unremoved(others, own, this.#seen)])
-      if (kept.size > 0) this.#items.set(item, kept)
-      else this.#items.delete(item)
-    }
+    const held = new Set([...other.#items.values()].flatMap((events) => Array.from(events, nameOf)))
+    for (const events of this.#items.values())
+      for (const event of events) if (other.#hasSeen(event) && !held.has(nameOf(event))) events.delete(event[0])
+    for (const [item, events] of other.#items)
+      for (const event of events)
+        if (!this.#hasSeen(event)) this.#items.set(item, new Map(this.#items.get(item)).set(...event))
+    for (const [item, events] of this.#items) if (events.size === 0) this.#items.delete(item)
     mergeCounts(this.#seen, other.#seen)
+  }
+
+  #hasSeen([node, count]: Event): boolean {
+    return count <= (this.#seen.get(node) ?? 0)
   }
 
   toJSON(): SetState<T> {
@@ -63,8 +69,6 @@ export class ORSet<T> {
   }
 }
 
-type Events = ReadonlyMap<string, number>
+type Event = readonly [node: string, count: number]
 
-/** Those that the other has too, or has not heard of. */
-const unremoved = (events: Events = new Map(), others: Events = new Map(), seen: Events): [string, number][] =>
-  [...events].filter(([node, event]) => others.get(node) === event || event > (seen.get(node) ?? 0))
+const nameOf = ([node, count]: Event): string => `${count} ${node}`

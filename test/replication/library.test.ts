@@ -428,3 +428,16 @@ test('times that cannot work are refused', () => {
   expect(() => node(300, 150, 50)).toThrow('must be above the shortest')
   expect(() => node(150, 300, 0)).toThrow('at least 1 ms')
 })
+
+test('a set keeps objects that have travelled as JSON', () => {
+  const sent = (set: ORSet<object>) => new ORSet<object>('sent', JSON.parse(JSON.stringify(set)))
+  const [one, two] = [new ORSet<object>('a'), new ORSet<object>('b')]
+  one.add({ id: 1 })
+  two.merge(sent(one))
+  two.merge(sent(one))
+  one.merge(sent(two))
+  expect([one.values(), two.values()]).toEqual([[{ id: 1 }], [{ id: 1 }]])
+  two.remove(two.values()[0]!)
+  one.merge(sent(two))
+  expect(one.size).toBe(0)
+})
