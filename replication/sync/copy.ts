@@ -445,6 +445,24 @@ export function targetOf({ history: { writes }, shown }: Copy, rules: Rules): Ta
   }
 }
 
+/**
+ * A deleted row keeps its last values, and nobody can make those smaller. So it gives up the longest, if that frees so many bytes
+ * and no change has lost to the delete.
+ */
+export function shrinkDeleted(copy: Copy, bytes: number, author: Author): Copy {
+  const { writes } = copy.history
+  if (writesOf(writes, ROW, 'value').some(({ value }) => value === THERE)) return copy
+  const values = writes.filter(({ column, kind, value }) => column !== ROW && kind === 'value' && value !== null)
+  const draft = new Draft(copy, author)
+  let freed = 0
+  for (const write of values.sort((a, b) => b.value!.length - a.value!.length)) {
+    draft.remove([write])
+    freed += Buffer.byteLength(JSON.stringify(write.value))
+    if (freed >= bytes) return draft.copy
+  }
+  return copy
+}
+
 /** The copy once the table has its target. */
 export const shownIn = ({ history }: Copy, rules: Rules): Copy => ({
   history,

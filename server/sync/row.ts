@@ -7,7 +7,15 @@
  */
 import { createHash } from 'node:crypto'
 import { conflictsOf, decide } from '../../replication/sync/conflicts.ts'
-import { type Author, NO_COPY, type Note, record, shownIn, targetOf } from '../../replication/sync/copy.ts'
+import {
+  type Author,
+  NO_COPY,
+  type Note,
+  record,
+  shownIn,
+  shrinkDeleted,
+  targetOf,
+} from '../../replication/sync/copy.ts'
 import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
 import { hasOtherKeyOrder, withKeyOrder } from '../../replication/sync/key-order.ts'
@@ -209,10 +217,13 @@ export class SyncedRow {
   async saveWith(entries: Entries, isRetry = false): Promise<void> {
     const { sql } = this.#step
     const name = { table: this.#name[0], key: this.key }
+    let { text, bytes } = this.#printed()
+    if (bytes > HISTORY_BYTES_MAX && !isThere(this.#copy.shown)) {
+      this.#copy = shrinkDeleted(this.#copy, bytes - HISTORY_BYTES_MAX, this.#author)
+      ;({ text, bytes } = this.#printed())
+    }
     const { history, shown } = this.#copy
     const isNoted = this.#notes.some(({ operation }) => operation !== 'check')
-    const text = printHistory(history, this.table?.padded)
-    const bytes = Buffer.byteLength(text) + Buffer.byteLength(JSON.stringify(this.#name))
     const shownText = areSame(shown, history.writes) ? null : printHistory({ ...history, writes: shown })
     if (isNoted || !isSame(history, this.#before.history)) {
       const source =
@@ -230,6 +241,11 @@ export class SyncedRow {
       )
     if (this.problem === undefined) entries.applied.push(name)
     else await this.#saveProblem(this.problem, isRetry)
+  }
+
+  #printed(): { readonly text: string; readonly bytes: number } {
+    const text = printHistory(this.#copy.history, this.table?.padded)
+    return { text, bytes: Buffer.byteLength(text) + Buffer.byteLength(JSON.stringify(this.#name)) }
   }
 
   async #saveConflicts(): Promise<void> {

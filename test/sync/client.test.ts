@@ -294,3 +294,17 @@ test('what was counted before a folder was closed and copied counts once, also w
   await inSync(a)
   for (const node of [a, b]) expect(await node.sql('SELECT n FROM t')).toEqual([{ n: 111 }])
 })
+
+test('the delete of a row that is too large reaches its peers', async () => {
+  const [a, b] = await pair('')
+  await ok(a.put('grown', 'x'))
+  await inSync(a)
+  await ok(a.put('grown', 'x'.repeat(8 << 20)))
+  await ok(a.tick())
+  await ok(a.remove('grown'))
+  await inSync(a)
+  expect(await failure(b.get('grown'))).toBe('not_found: key not found')
+  await ok(b.put('grown', 'again'))
+  await inSync(a)
+  expect(await ok(a.get('grown'))).toBe('again')
+})
