@@ -1,7 +1,9 @@
 /**
  * Rows that wait for each other by foreign keys, as messages that each name the one before. A new row waits for its new parent, and a
- * deleted one for its deleted children. Tried in any other order, a chain gives way by a row or two in each pass over all of it.
+ * deleted one for its deleted children. Likewise a row waits for the one that gives up a unique value, as when a list's places all move by one.
+ * Tried in any other order, a chain gives way by a row or two in each pass over all of it.
  */
+import type { Values } from '../../replication/sync/values.ts'
 import type { Step } from './ledger.ts'
 import type { SyncedRow } from './row.ts'
 
@@ -24,17 +26,34 @@ const FOREIGN_KEYS = `SELECT c.oid AS child, p.oid AS parent, confdeltype IN ('a
   FROM pg_constraint JOIN pg_trigger c ON c.tgrelid = conrelid JOIN pg_trigger p ON p.tgrelid = confrelid
   WHERE contype = 'f' AND c.oid = ANY ($1) AND p.oid = ANY ($1)`
 
-/** Of rows that foreign keys have kept out. */
-export async function waitersAmong(step: Step, rows: readonly SyncedRow[]): Promise<Waiters> {
+const UNIQUE_KEYS = `SELECT t.oid AS trigger, ARRAY(SELECT attname::text FROM generate_series(0, indnkeyatts - 1) place, pg_attribute
+    WHERE attrelid = indrelid AND attnum = indkey[place]) AS columns
+  FROM pg_index JOIN pg_trigger t ON tgrelid = indrelid
+  WHERE t.oid = ANY ($1) AND indisunique AND NOT indisprimary AND indexprs IS NULL AND indpred IS NULL`
+
+type Wait = readonly [row: SyncedRow, waiter: SyncedRow]
+
+/** Of the rows that foreign keys have kept out, and those that unique keys have. */
+export async function waitersAmong(
+  step: Step,
+  linked: readonly SyncedRow[],
+  colliding: readonly SyncedRow[] = [],
+): Promise<Waiters> {
   const waiters = new Map<SyncedRow, SyncedRow[]>()
-  if (rows.length < 2) return waiters
-  const add = (row: SyncedRow, waiter: SyncedRow): void => {
+  for (const [row, waiter] of [...(await byForeignKeys(step, linked)), ...(await byUniqueKeys(step, colliding))]) {
     if (!waiters.has(row)) waiters.set(row, [])
     waiters.get(row)!.push(waiter)
   }
+  return waiters
+}
+
+const triggersOf = (rows: readonly SyncedRow[]): number[] => [...new Set(rows.map(({ table }) => table!.trigger))]
+
+async function byForeignKeys(step: Step, rows: readonly SyncedRow[]): Promise<readonly Wait[]> {
+  if (rows.length < 2) return []
+  const waits: Wait[] = []
   const rowsOf = (trigger: number) => rows.filter(({ table }) => table!.trigger === trigger)
-  const triggers = [...new Set(rows.map(({ table }) => table!.trigger))]
-  for (const key of await step.sql.query<ForeignKey>(FOREIGN_KEYS, [triggers])) {
+  for (const key of await step.sql.query<ForeignKey>(FOREIGN_KEYS, [triggersOf(rows)])) {
     // Another unique value may be held by a row that is not among these.
     const keyed = rowsOf(key.parent).filter(({ table }) => table!.key.every((each) => key.referenced.includes(each)))
     const parents = new Map(keyed.map((row) => [textOf(row, key.referenced), row]))
@@ -42,11 +61,26 @@ export async function waitersAmong(step: Step, rows: readonly SyncedRow[]): Prom
     for (const child of rowsOf(key.child)) {
       const parent = parents.get(textOf(child, key.columns))
       if (parent === undefined || parent === child) continue
-      if (parent.current === undefined && child.current === undefined) add(parent, child)
-      else if (key.holdsParent && parent.wanted === undefined && child.wanted === undefined) add(child, parent)
+      if (parent.current === undefined && child.current === undefined) waits.push([parent, child])
+      else if (key.holdsParent && parent.wanted === undefined && child.wanted === undefined) waits.push([child, parent])
     }
   }
-  return waiters
+  return waits
+}
+
+async function byUniqueKeys(step: Step, rows: readonly SyncedRow[]): Promise<readonly Wait[]> {
+  if (rows.length < 2) return []
+  const keys = await step.sql.query<{ trigger: number; columns: string[] }>(UNIQUE_KEYS, [triggersOf(rows)])
+  return keys.flatMap(({ trigger, columns }) => {
+    const own = rows.filter(({ table }) => table!.trigger === trigger)
+    const holders = new Map(own.map((row) => [row.current && textOf(row, columns), row]))
+    holders.delete(undefined)
+    return own.flatMap((row): Wait[] => {
+      const { wanted } = row
+      const holder = wanted && holders.get(textOf(row, columns, wanted))
+      return holder === undefined || holder === row ? [] : [[holder, row]]
+    })
+  })
 }
 
 /** Each after all that it waits for. Those in or behind a circle are left out. */
@@ -63,8 +97,13 @@ export function inOrder(waiters: Waiters): readonly SyncedRow[] {
 }
 
 /** undefined where one of the columns is NULL. */
-function textOf({ table, key, current, wanted }: SyncedRow, columns: readonly string[]): string | undefined {
+function textOf(
+  row: SyncedRow,
+  columns: readonly string[],
+  held: Values | undefined = row.current ?? row.wanted,
+): string | undefined {
+  const { table, key } = row
   const parts = JSON.parse(key) as string[]
-  const values = columns.map((column) => parts[table!.key.indexOf(column)] ?? (current ?? wanted)?.get(column) ?? null)
+  const values = columns.map((column) => parts[table!.key.indexOf(column)] ?? held?.get(column) ?? null)
   return values.includes(null) ? undefined : JSON.stringify(values)
 }

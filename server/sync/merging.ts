@@ -213,6 +213,7 @@ async function retry(
   const waiters = await waitersAmong(
     step,
     rows.filter(({ problem }) => problem?.code === '23503'),
+    rows.filter(({ problem }) => problem?.code === '23505'),
   )
   if (stuck.size < 2 || stuck.size < names.length) {
     const hopeless = new Set<SyncedRow>()

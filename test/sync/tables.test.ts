@@ -448,3 +448,28 @@ test('a chain of rows in no order takes a few attempts for each', { timeout: 120
   expect(await agreed([a, b], 'TABLE messages')).toEqual([])
   expect(await agreed([b], 'SELECT last_value < 2 * 60 * 2.5 FROM attempts')).toEqual([[true]])
 })
+
+test.each([
+  ['free', 0],
+  ['taken', 17],
+])('rows that hand on a unique value take a few attempts for each: the last value is %s', async (_, place) => {
+  const schema = synced('items (id text PRIMARY KEY, list int DEFAULT 1, place int, UNIQUE (list, place) DEFERRABLE)')
+  const [a, b] = await pair(schema, schema, { retryIntervalMs: 3_600_000, ackTimeoutMs: 3_600_000 })
+  await a.sql('INSERT INTO items SELECT md5(i::text), 1, i FROM generate_series(1, 16) i ORDER BY 1')
+  await inSync(a)
+  await b.sql(`INSERT INTO items VALUES ('own', 1, ${place})`)
+  await inSync(a)
+  await b.sql(`CREATE SEQUENCE attempts;
+    CREATE FUNCTION attempt() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('public.attempts'); RETURN NEW; END$$;
+    CREATE TRIGGER attempt BEFORE INSERT OR UPDATE ON items FOR EACH ROW EXECUTE FUNCTION attempt();
+    ALTER TABLE items ENABLE ALWAYS TRIGGER attempt`)
+  await a.sql(
+    "ALTER TABLE items DROP CONSTRAINT items_list_place_key; UPDATE items SET place = place + 1 WHERE id <> 'own'",
+  )
+  await (place === 0 ? inSync(a) : expect(inSync(a)).rejects.toMatchObject({ code: 'unapplied' }))
+  const [attempts] = await b.sql('SELECT last_value::int AS count FROM attempts')
+  expect(attempts!.count).toBeLessThan(16 * 3.5)
+  await b.sql("DELETE FROM items WHERE id = 'own'")
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT min(place), max(place) FROM items')).toEqual([[2, 17]])
+})
