@@ -317,3 +317,16 @@ test('amounts in several currencies, and codes that begin with E, stay text', as
 test('a first row of numbers is a header only above an index that counts', async () => {
   expect((await load(',0\n0,5\n3,4\n')).rows).toHaveLength(3)
 })
+
+test.each([
+  ['x;y\n', '1,5;2,25\n', '(1.5,2.25)'],
+  ['Measured in May\nx;y\n', '1,5;2,25\n', '(1.5,2.25)'],
+  ['', '1,5;2,25\n', '(1.5,2.25)'],
+  ['', 'ann\t2,25\n', '(ann,2.25)'],
+  ['id\taddress\n', '1\tMain St, Town, UK\n', '(1,"Main St, Town, UK")'],
+  ['id,tags\n', '1,a|b|c|d\n', '(1,a|b|c|d)'],
+  ['', '1,a;b,2\n', '(1,a;b,2)'],
+  ['Report; May\nid,tags,n\n', '1,a;b,2\n', '(1,a;b,2)'],
+])('what every cell of a column holds is no separator: %j %j', async (head, line, row) => {
+  expect((await load(head + line.repeat(250))).rows).toEqual(Array(250).fill(row))
+})

@@ -183,15 +183,27 @@ function widthOf(records: readonly TextRecord[]): number {
   return best?.[0] ?? 0
 }
 
+/** The sample as one separator cuts it. */
+interface Cut {
+  readonly separator: string
+  /** The records with the commonest number of cells, and their share of all. */
+  readonly even: readonly TextRecord[]
+  readonly share: number
+  readonly score: number
+}
+
 /** The one by which most rows have the same number of cells, more than one. */
 function separatorOf(text: string, isWhole: boolean): string {
-  const tried = SEPARATORS.flatMap((separator) => {
+  const tried = SEPARATORS.flatMap((separator): Cut[] => {
     try {
       const records = sample(text, separator, isWhole).filter((record) => !isEmpty(record))
       const width = Math.max(...records.map(({ fields }) => fields.length))
       const common = mostCommon(records.map(({ fields }) => fields.length))
-      const share = records.filter(({ fields }) => fields.length === common).length / records.length
-      return width > 1 && common > 1 ? [{ separator, score: share * (1 + Math.min(common, 20) / 100) }] : []
+      const even = records.filter(({ fields }) => fields.length === common)
+      const share = even.length / records.length
+      return width > 1 && common > 1
+        ? [{ separator, even, share, score: share * (1 + Math.min(common, 20) / 100) }]
+        : []
     } catch (error) {
       // A quote that only this separator leaves open.
       if (error instanceof ConfigError) return []
@@ -199,7 +211,16 @@ function separatorOf(text: string, isWhole: boolean): string {
     }
   })
   tried.sort((a, b) => b.score - a.score)
-  return tried[0]?.separator ?? ','
+  const [best, ...others] = tried
+  return best === undefined ? ',' : (others.find((other) => splitsCellsOf(best, other)) ?? best).separator
+}
+
+/** Addresses, lists and decimal commas make more cells in every row than the true separator does, but not in the header. */
+function splitsCellsOf(cut: Cut, { separator, even, share }: Cut): boolean {
+  const hasHeaderAbove = even.findIndex(({ line }) => line === cut.even[0]!.line) > 0 && looksLikeHeader(even[0]!)
+  if (share > cut.share && hasHeaderAbove) return true
+  if (share < cut.share || cut.separator !== ',' || separator === '|') return false
+  return even.every(({ fields }) => fields.every((field) => !field.includes(',') || DECIMAL_COMMA.test(field)))
 }
 
 function mostCommon(numbers: readonly number[]): number {
