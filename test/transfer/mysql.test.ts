@@ -389,3 +389,42 @@ test('columns with the names of system columns are renamed wherever they are men
   expect(await answer('cmax')).toBe('(1,4,3,xmin)')
   expect(await answer('(SELECT v.xmin_2, other.xmin FROM v, other)')).toBe('(1,5)')
 })
+
+test.each([
+  'DELIMITER |\nCREATE PROCEDURE p() BEGIN SELECT 1; END |',
+  'DELIMITER @@\nCREATE PROCEDURE p() BEGIN SELECT 1; END@@',
+  "DELIMITER ;;\n/*!50003 CREATE*/ /*!50003 TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @cron = '*/5' */;;",
+  'DELIMITER ;;\n/*!50003 CREATE*/ /*!50003 TRIGGER g BEFORE INSERT ON t FOR EACH ROW -- it\'s\n SET /* " */ @a = 1 -- done */;;',
+])('rows are loaded after %j', async (routine) => {
+  const { answer } = await loadText(`CREATE TABLE t (a int);\n${routine}\nDELIMITER ;\nINSERT INTO t VALUES (1);`)
+  expect(await answer('t')).toBe('(1)')
+})
+
+test("a view's strings may hold the end of a comment", async () => {
+  const { answer } = await loadText("/*!50001 CREATE VIEW v AS select '*/5' AS a, 'b' AS b */;")
+  expect(await answer('v')).toBe('(*/5,b)')
+})
+
+test('rows without a number are counted on from the last one', async () => {
+  const { left, answer } =
+    await loadText(`CREATE TABLE t (id int AUTO_INCREMENT PRIMARY KEY, v text) AUTO_INCREMENT=100;
+    INSERT INTO t (v) VALUES ('a'); INSERT INTO t (v) VALUES ('b'); INSERT INTO t VALUES (200, 'c'); INSERT INTO t (v) VALUES ('d');
+    ALTER TABLE t AUTO_INCREMENT = 500; INSERT INTO t (v) VALUES ('e');`)
+  expect(left).toEqual([])
+  expect(await answer('(TABLE t ORDER BY v)')).toBe('(100,a)|(101,b)|(200,c)|(201,d)|(500,e)')
+})
+
+test('a byte order mark, any names in a list of columns, and rows over several lines', async () => {
+  const { left, answer } = await loadText(
+    '\ufeffCREATE TABLE t (id int, `price (net, €)` int); INSERT INTO t (ID, `price (net, €)`) VALUES (\r\n\t1,\r\n\t2\r\n);',
+  )
+  expect(left).toEqual([])
+  expect(await answer('t')).toBe('(1,2)')
+})
+
+test("an enum does not take a table's name, or another enum's", async () => {
+  const { left, answer } = await loadText(`CREATE TABLE sale (kind enum('a'), kind_code enum('b'));
+    CREATE TABLE sale_kind (code enum('c')); INSERT INTO sale VALUES ('a', 'b'); INSERT INTO sale_kind VALUES ('c');`)
+  expect(left).toEqual([])
+  expect(await answer('(SELECT * FROM sale, sale_kind)')).toBe('(a,b,c)')
+})

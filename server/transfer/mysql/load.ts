@@ -4,6 +4,7 @@
  */
 import { stat } from 'node:fs/promises'
 import type pg from 'pg'
+import { freeName } from '../../../sql/transfer/column-names.ts'
 import { copyIn } from '../copy-streams.ts'
 import { headOf } from '../file-bytes.ts'
 import { literal, quoted } from '../formats.ts'
@@ -12,9 +13,10 @@ import type { Progress } from '../progress.ts'
 import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
 import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
+import { Numbering } from './numbering.ts'
 import { RenamedColumns } from './renamed-columns.ts'
-import { type DumpStatement, IN_QUOTES, statementsOf, uncommented } from './statements.ts'
-import { addedBy, type MysqlTable, tableOf, typesOf } from './tables.ts'
+import { type DumpStatement, IN_QUOTES, statementsOf, uncommented, unquoted, utf8 } from './statements.ts'
+import { addedBy, type MysqlColumn, type MysqlTable, tableOf, typesOf } from './tables.ts'
 import { DumpTimeZone } from './time-zone.ts'
 import { rowsOf } from './values.ts'
 
@@ -33,18 +35,19 @@ export interface Loaded {
 /** For MySQL's own ends, or done here in another way. */
 const NEEDLESS =
   /^(?:SET|USE|LOCK|UNLOCK|START TRANSACTION|BEGIN|COMMIT|DROP (?:TABLE|VIEW|DATABASE|TRIGGER|PROCEDURE|FUNCTION|EVENT)|CREATE DATABASE|ALTER DATABASE)\b|^ALTER TABLE\s+\S+\s+(?:DISABLE|ENABLE) KEYS/i
-const INSERT = /^(?:INSERT|REPLACE)\s+(?:IGNORE\s+)?INTO\s+(`(?:[^`]|``)+`|[\w$]+)\s*(?:\(([^)]*)\)\s*)?VALUES?\s*/i
+const INSERT =
+  /^(?:INSERT|REPLACE)\s+(?:IGNORE\s+)?INTO\s+(`(?:[^`]|``)+`|[\w$]+)\s*(?:\(((?:`[^`]*`|[^`)])*)\)\s*)?VALUES?\s*/i
 const COUNTER = /^ALTER TABLE\s+(`[^`]+`|\w+)\s+MODIFY\s+(`[^`]+`|\w+)[\s\S]*AUTO_INCREMENT/i
-const OF_TABLE = /^(?:CREATE|ALTER) TABLE\s+(?:IF NOT EXISTS\s+)?(`[^`]+`|\w+)/i
 const ONLY_NEXT_NUMBER = /^ALTER TABLE\s+(?:`[^`]+`|\w+)\s+AUTO_INCREMENT\s*=?\s*\d+\s*;?$/i
 const CHANGES_ROWS = /^(?:INSERT|REPLACE|UPDATE|DELETE|TRUNCATE|LOAD)\b/i
 /** Settings under which MySQL reads strings in another way. */
 const OTHER_STRINGS = /^SET\s+(?:NAMES\s+['"]?(?!utf8|binary)\w+|.*\bNO_BACKSLASH_ESCAPES)/i
 const bare = (name: string): string => Buffer.from(name.replaceAll('`', ''), 'latin1').toString()
 
+const VERSION_MARK = new RegExp(String.raw`(${IN_QUOTES.source})|/\*M?!\d*\s?|\s*\*/`, 'g')
 /** Statements that only some versions run stand in comments. */
 const opened = (text: string): string =>
-  text.startsWith('/*') ? text.replaceAll(/\/\*M?!\d*\s?|\s*\*\//g, ' ').trim() : text
+  text.startsWith('/*') ? text.replaceAll(VERSION_MARK, (_, inQuotes?: string) => inQuotes ?? ' ').trim() : text
 
 interface Known {
   readonly table: MysqlTable
@@ -76,11 +79,11 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   await client.query('SET LOCAL search_path = public')
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
-  const { tables, added, counters, nextNumbers, views, names, renamed } = await schemaOf(path, progress, left)
+  const { tables, added, counters, views, names, renamed } = await schemaOf(path, progress, left)
+  const typeNames = new Set([...tables.keys(), ...views.keys()])
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
-    for (const text of table.before) await attempt(line, 'a type', text)
-    const made = await create({ table, line }, counters, attempt, compute)
+    const made = await create(await withEnums({ table, line }, typeNames, attempt), counters, attempt, compute)
     if (made === undefined) tables.delete(table.name)
     else tables.set(table.name, { table: made, line, zoneSetting })
   }
@@ -96,16 +99,18 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const remarks = new Map<string, number>()
   progress.begin('rows', size)
   let rows = 0
+  const numbering = new Numbering(client, counters)
   const zone = new DumpTimeZone()
   for await (const statement of statementsOf(path, (bytes) => progress.add(bytes))) {
     const found = INSERT.exec(statement.text)
     if (found === null) {
       zone.follow(opened(statement.text))
+      numbering.follow(opened(statement.text))
       continue
     }
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables, renamed, zone, (remark) => {
+      rows += await insert(client, statement, found, tables, renamed, zone, numbering, (remark) => {
         if (!remarks.has(remark)) remarks.set(remark, statement.line)
       })
       await client.query('RELEASE alopex_dump')
@@ -122,10 +127,8 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   progress.begin('keys and indexes')
   for (const known of tables.values()) await settle(client, known, counters, attempt)
   for (const { table, line } of tables.values()) {
-    const next = nextNumbers.get(table.name)
-    const counter = table.columns.find(({ name }) => counters.has(`${table.name}.${name}`))
-    if (next !== undefined && counter !== undefined)
-      await attempt(line, `${table.name}: AUTO_INCREMENT=${next}`, advancing(table.name, counter.name, next))
+    const text = numbering.advancing(table)
+    if (text !== undefined) await attempt(line, `${table.name}: AUTO_INCREMENT`, text)
   }
   const all = [...tables.values(), ...added]
   for (const { table, line } of tables.values())
@@ -207,6 +210,20 @@ async function firstAccepted(
   return undefined
 }
 
+/** Makes their types. Tables have types too, so `order.status` needs another name beside a table `order_status`. */
+async function withEnums({ table, line }: Known, taken: Set<string>, attempt: Attempt): Promise<Known> {
+  const columns = [...table.columns]
+  for (const [i, column] of columns.entries()) {
+    if (column.kind !== 'enum') continue
+    const name = freeName(`${table.name}_${column.name}`, taken)
+    taken.add(name)
+    const labels = column.labels!.map((label) => literal(utf8(label)))
+    await attempt(line, 'a type', `CREATE TYPE ${quoted(name)} AS ENUM (${labels.join(', ')})`)
+    columns[i] = { ...column, type: quoted(name) }
+  }
+  return { table: { ...table, columns }, line }
+}
+
 /** Returns the table as it was made. An expression that the server refuses does not cost the table its rows. */
 async function create(
   { table, line }: Known,
@@ -254,7 +271,6 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const tables = new Map<string, Known & { readonly zoneSetting: string }>()
   const added: Known[] = []
   const counters = new Set<string>()
-  const nextNumbers = new Map<string, bigint>()
   const views = new Map<string, DumpStatement>()
   const renamed = new RenamedColumns()
   const names = new DumpNames(await databaseOf(path))
@@ -269,9 +285,6 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       left.push({ line, reason: `${statement.slice(0, 60)}: strings are read as UTF-8, with backslash escapes` })
     zone.follow(statement)
     if (statement === '' || NEEDLESS.test(statement) || names.deletesNothing(statement)) continue
-    const changed = OF_TABLE.exec(statement)?.[1]
-    const next = changed === undefined ? undefined : nextNumberIn(statement)
-    if (next !== undefined) nextNumbers.set(bare(changed!), next)
     if (ONLY_NEXT_NUMBER.test(statement)) continue
     try {
       const counter = COUNTER.exec(statement)
@@ -301,19 +314,8 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
     for (const column of table.columns) if (column.isCounter) counters.add(`${table.name}.${column.name}`)
   for (const [old, { name, line }] of renamed.names)
     left.push({ line, reason: `the name ${old} is a system column's: such columns are called ${name}` })
-  return { tables, added, counters, nextNumbers, views, names, renamed }
+  return { tables, added, counters, views, names, renamed }
 }
-
-/** A table's option `AUTO_INCREMENT=50`. */
-function nextNumberIn(statement: string): bigint | undefined {
-  const digits = /\bAUTO_INCREMENT\b\s*=?\s*(\d+)/i.exec(statement.replaceAll(IN_QUOTES, "''"))?.[1]
-  return digits === undefined ? undefined : BigInt(digits)
-}
-
-/** The numbers of rows that were deleted are not given out again. */
-const advancing = (table: string, column: string, next: bigint): string =>
-  `SELECT setval(pg_get_serial_sequence(${literal(quoted(table))}, ${literal(column)}), '${next - 1n}') FROM ${quoted(table)}
-    HAVING greatest(max(${quoted(column)}), 0) < ${next - 1n}`
 
 async function insert(
   client: pg.ClientBase,
@@ -322,13 +324,14 @@ async function insert(
   tables: ReadonlyMap<string, Known>,
   renamed: RenamedColumns,
   zone: DumpTimeZone,
+  numbering: Numbering,
   tell: (remark: string) => void,
 ): Promise<number> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
-  const named = list?.split(',').map((each) => renamed.nameOf(bare(each.trim())))
   const columns =
-    named === undefined ? table.columns : named.map((each) => table.columns.find((column) => column.name === each)!)
+    list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ?? table.columns
+  await numbering.beforeRows(table, columns)
   const into = columns.filter((column) => column.isLeftOut !== true).map((column) => quoted(column.name))
   if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, zone.setting)
   function* pieces(): Generator<Buffer> {
@@ -342,6 +345,14 @@ async function insert(
     yield Buffer.from(piece, 'latin1')
   }
   return await copyIn(client, `COPY ${quoted(table.name)} (${into.join(', ')}) FROM STDIN`, pieces())
+}
+
+/** MySQL does not tell capitals from small letters there. */
+function columnCalled({ columns }: MysqlTable, written: string, renamed: RenamedColumns): MysqlColumn {
+  const name = renamed.nameOf(utf8(unquoted(written)))
+  const found = columns.find((column) => column.name.toLowerCase() === name.toLowerCase())
+  if (found === undefined) throw new Error(`there is no column ${name}`)
+  return found
 }
 
 /** Numbers that only say yes and no become boolean; counters go on where they were. */

@@ -59,11 +59,11 @@ class Cutter {
     this.#rest = all
   }
 
-  /** Blanks and comments before a statement; those that servers run are none. */
+  /** Blanks, byte order marks and comments before a statement; those that servers run are none. */
   #skip(text: string): string {
     let all = text
     for (;;) {
-      const found = /^(?:\s+|(?:--(?=[\s-])|#)[^\n]*\n|\/\*(?!M?!(?!\d+\\-))[\s\S]*?\*\/)/.exec(all)
+      const found = /^(?:\s+|\xef\xbb\xbf|(?:--(?=[\s-])|#)[^\n]*\n|\/\*(?!M?!(?!\d+\\-))[\s\S]*?\*\/)/.exec(all)
       if (found === null) return all
       all = this.#past(all, found[0].length)
     }
@@ -71,14 +71,24 @@ class Cutter {
 
   /** Where the delimiter stands that ends the statement; undefined: it has not come. */
   #endOf(all: string, isLast: boolean): number | undefined {
-    const special = /['"`;$/#-]|\/\*/g
+    const delimiterStart = this.#delimiter.charCodeAt(0).toString(16).padStart(2, '0')
+    const special = new RegExp(`['"\`/*#\\x${delimiterStart}-]`, 'g')
+    // A comment that servers run has strings and comments of its own.
+    let isInRunComment = false
     for (let at = 0; at < all.length; ) {
-      if (all.startsWith(this.#delimiter, at)) return at
+      if (!isInRunComment && all.startsWith(this.#delimiter, at)) return at
       const character = all[at]!
       if (character === "'" || character === '"' || character === '`') at = endOfQuoted(all, at)
-      else if (all.startsWith('/*', at)) at = after(all, '*/', at + 2)
-      else if (character === '#' || /^--\s/.test(all.slice(at, at + 3))) at = after(all, '\n', at)
-      else {
+      else if (isInRunComment ? all.startsWith('*/', at) : all.startsWith('/*!', at) || all.startsWith('/*M!', at)) {
+        isInRunComment = !isInRunComment
+        at += 2
+      } else if (all.startsWith('/*', at)) at = after(all, '*/', at + 2)
+      else if (character === '#' || /^--\s/.test(all.slice(at, at + 3))) {
+        const end = after(all, '\n', at)
+        // A trigger's body may end with a comment.
+        const closing = isInRunComment ? all.slice(at, end).indexOf(`*/${this.#delimiter}`) : -1
+        at = closing < 0 ? end : at + closing
+      } else {
         special.lastIndex = at + 1
         at = special.exec(all)?.index ?? all.length
       }

@@ -75,7 +75,6 @@ export interface Later {
 export interface MysqlTable {
   readonly name: string
   readonly columns: readonly MysqlColumn[]
-  readonly before: readonly string[]
   readonly after: readonly Later[]
   readonly links: readonly Later[]
   /** As MySQL writes them. */
@@ -122,19 +121,14 @@ function built(
 ): MysqlTable {
   const name = utf8(rawName)
   const table = quoted(name)
-  const [before, after, links, left]: [string[], Later[], Later[], string[]] = [
-    [],
-    [],
-    [],
-    unparsed.map((each) => utf8(each)),
-  ]
+  const [after, links, left]: [Later[], Later[], string[]] = [[], [], unparsed.map((each) => utf8(each))]
   const columns: MysqlColumn[] = []
   for (const [i, definition] of definitions.entries()) {
     if (definition.resource !== 'column') {
       addKey(name, definition, after, links, left)
       continue
     }
-    const column = columnOf(name, definition, written[i]!, before, left)
+    const column = columnOf(name, definition, written[i]!, left)
     columns.push(column)
     const key = definition.primary_key ? 'primary key' : definition.unique
     if (key)
@@ -160,7 +154,6 @@ function built(
     name,
     columns,
     checks: checks.filter(({ source }) => !jsonChecks.includes(source)),
-    before,
     after,
     links,
     left,
@@ -170,16 +163,10 @@ function built(
 /** MariaDB's JSON is text with this check. */
 const isJson = ({ check }: Written): boolean => /^\(json_valid\([^()]*\)\)$/i.test(check ?? '')
 
-function columnOf(
-  table: string,
-  definition: ColumnTree,
-  written: Written,
-  before: string[],
-  left: string[],
-): MysqlColumn {
+function columnOf(table: string, definition: ColumnTree, written: Written, left: string[]): MysqlColumn {
   const name = utf8(definition.column.column)
   const isCounter = definition.auto_increment !== undefined
-  const column = { name, ...typeOf(table, name, definition, written, before) }
+  const column = { name, ...typeOf(table, name, definition, written) }
   const { suffix, scale } = definition.definition
   if (written.onUpdate !== undefined) left.push(`ON UPDATE CURRENT_TIMESTAMP of ${name}: a trigger can do it`)
   if (suffix?.some((word) => /zerofill/i.test(word))) left.push(`ZEROFILL of ${name}`)
@@ -211,7 +198,6 @@ function typeOf(
   column: string,
   { definition, auto_increment: counter, character_set: characters }: ColumnTree,
   written: Written,
-  before: string[],
 ): Omit<ValueColumn, 'name'> & { readonly type: string } {
   const { length, scale, suffix } = definition
   const { labels } = written
@@ -265,11 +251,8 @@ function typeOf(
       return plain('uuid')
     case 'BIT':
       return { type: `bit(${length ?? 1})`, kind: 'bits', length: length ?? 1 }
-    case 'ENUM': {
-      const name = quoted(`${table}_${column}`)
-      before.push(`CREATE TYPE ${name} AS ENUM (${labels.map((label) => literal(utf8(label))).join(', ')})`)
-      return { type: name, kind: 'enum', labels }
-    }
+    case 'ENUM':
+      return { type: quoted(`${table}_${column}`), kind: 'enum', labels }
     case 'SET':
       return { type: 'text', kind: 'set', labels }
     case 'BINARY':

@@ -32,6 +32,8 @@ export interface ValueColumn {
 const UNESCAPED: Readonly<Record<string, string>> = { 0: '\0', n: '\n', r: '\r', t: '\t', b: '\b', Z: '\x1a' }
 const COPIED: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
 const NULL = '\\N'
+/** Tabs and line ends come before it. */
+const BLANK = 0x20
 
 const LITERAL = /\s*(?:_\w+\s*)?(?:(NULL|TRUE|FALSE)\b|(0x[0-9a-f]*|[bx]'[^']*')|([-+]?[\d.]+(?:e[-+]?\d+)?)|')/iy
 
@@ -56,7 +58,7 @@ export function* rowsOf(text: string, from: number, columns: readonly ValueColum
       if (found === undefined) throw new ConfigError(`a value is no literal: ${text.slice(at + 1, at + 30)}`)
       at = found.end
       if (column.isLeftOut !== true) fields.push(found.value === null ? NULL : copied(found.value))
-      while (text[at] === ' ') at++
+      while (text.charCodeAt(at) <= BLANK) at++
       if (text[at] !== ',' && text[at] !== ')')
         throw new ConfigError(`a value is no literal: ${text.slice(at, at + 30)}`)
     }
