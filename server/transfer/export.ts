@@ -81,7 +81,7 @@ export async function exportTables(
   const storage = await readStorage(client)
   const all = await tablesOf(client)
   const partitioned = options.tables === undefined ? [] : await partitionedTablesOf(client)
-  const chosen = options.tables?.map((name) => named([...all, ...partitioned], name)) ?? all
+  const chosen = [...new Set(options.tables?.map((name) => named([...all, ...partitioned], name)) ?? all)]
   if (chosen.length === 0) throw new ConfigError('there are no tables in this database')
   await holdTables(client, chosen, storage)
   const tables: Found[] = []
@@ -207,7 +207,8 @@ async function writeFrom(
   const stream = createWriteStream(file)
   const closed = new Promise<void>((resolve) => stream.once('close', resolve))
   // A failed attempt must finish writing before the next one opens the file.
-  await pipeline(counted, stream).finally(() => closed)
+  // Pieces that nobody takes any more, as on a full disk, would hold up the connection for good.
+  await pipeline(counted, stream).finally(() => Promise.all([closed, pieces.return(0)]))
   return rows
 }
 
@@ -238,7 +239,7 @@ async function makeRoom(to: string): Promise<void> {
   const schema = present.includes(SCHEMA_FILE)
     ? (JSON.parse(await readFile(join(to, SCHEMA_FILE), 'utf8')) as Partial<FolderSchema>)
     : {}
-  const own = new Set([SCHEMA_FILE, ...Object.values(schema.files ?? {})])
+  const own = new Set(schema.files === undefined ? [] : [SCHEMA_FILE, ...Object.values(schema.files)])
   const other = present.find((name) => !own.has(name))
   if (other !== undefined) throw new ConfigError(`${to} is a folder with other files in it: ${other}`)
   await rm(to, { recursive: true })

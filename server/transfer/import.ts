@@ -53,7 +53,8 @@ export async function importTables(
   } = (await stat(from)).isDirectory() ? chosenOf(await ofFolder(from), options) : await ofFile(client, from, options)
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
-    for (const [i, table] of schema.tables.entries()) counts.push(await load(client, table, files[i]!, keys, progress))
+    for (const i of options.append === true ? await parentsFirst(client, schema.tables) : schema.tables.keys())
+      counts[i] = await load(client, schema.tables[i]!, files[i]!, keys, progress)
     return counts
   }
   if (options.append !== true) await requireExported(options.from, schema)
@@ -70,6 +71,23 @@ export async function importTables(
   const warnings = [...notes, ...changed, ...renamings, ...doubts]
   const rows = counts.reduce((sum, count) => sum + count, 0)
   return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
+}
+
+const REFERENCES = `WITH places AS (SELECT to_regclass(name)::oid AS oid, place::int - 1 AS place FROM unnest($1::text[]) WITH ORDINALITY AS t (name, place))
+  SELECT c.place AS child, p.place AS parent FROM pg_constraint JOIN places c ON c.oid = conrelid JOIN places p ON p.oid = confrelid
+  WHERE conrelid <> confrelid AND NOT condeferred`
+
+/** The places of tables that are there, each after those that it refers to. In and behind a circle they keep their order. */
+async function parentsFirst(client: pg.ClientBase, tables: readonly Table[]): Promise<Iterable<number>> {
+  const parents = tables.map((): number[] => [])
+  const { rows } = await client.query<{ child: number; parent: number }>(REFERENCES, [tables.map(nameOf)])
+  for (const { child, parent } of rows) parents[child]!.push(parent)
+  const ordered = new Set<number>()
+  for (;;) {
+    const next = parents.findIndex((own, i) => !ordered.has(i) && own.every((parent) => ordered.has(parent)))
+    if (next < 0) return new Set([...ordered, ...tables.keys()])
+    ordered.add(next)
+  }
 }
 
 async function restore(

@@ -106,3 +106,30 @@ test('an export is refused where policies would leave rows out', async () => {
   })
   await expect(exported).rejects.toThrow('query would be affected by row-level security policy for table "a"')
 })
+
+test("an export leaves somebody else's schema.json alone", async () => {
+  const { client } = await clientOf('CREATE TABLE t (a int)')
+  const to = temporaryFolder()
+  writeFileSync(join(to, 'schema.json'), '{"type": "object"}')
+  await expect(exportTables(client, { to }, QUIET)).rejects.toThrow('other files in it: schema.json')
+})
+
+test('an export that breaks off in a large table leaves its connection usable', async () => {
+  const { client } = await clientOf("CREATE TABLE t AS SELECT repeat('x', 10000) FROM generate_series(1, 800)")
+  const add = (): never => {
+    throw new Error('no space left')
+  }
+  const to = join(temporaryFolder(), 't.csv')
+  await expect(exportTables(client, { to }, { ...QUIET, add })).rejects.toThrow('no space left')
+  await client.query('ROLLBACK')
+})
+
+test('a folder is appended parents first, and each table once', async () => {
+  const { client } = await clientOf(`CREATE TABLE child (id int PRIMARY KEY REFERENCES child, parent int);
+    CREATE TABLE parent (id int PRIMARY KEY); ALTER TABLE child ADD FOREIGN KEY (parent) REFERENCES parent;
+    INSERT INTO parent VALUES (1), (2); INSERT INTO child VALUES (1, 1)`)
+  const to = join(temporaryFolder(), 'all.csv')
+  await exportTables(client, { to, tables: ['child', 'parent', 'public.child'] }, QUIET)
+  await client.query('TRUNCATE parent, child')
+  expect(await importTables(client, { from: to, append: true }, QUIET)).toEqual({ tables: 2, rows: 3 })
+})
