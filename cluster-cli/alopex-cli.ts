@@ -19,6 +19,7 @@
  *     alopex-cli snapshot view FILE
  */
 
+import { existsSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
@@ -206,6 +207,7 @@ function commands(): Command {
     .description('Lists the backups of a folder.')
     .argument('<folder>')
     .action(async (folder: string) => {
+      if (!existsSync(folder)) throw new BackupError(`there is no folder ${folder}`)
       const { sources, unreadable } = await readSources(new Archive(folder))
       for (const listed of sources.flat().sort(byName)) {
         const {

@@ -164,6 +164,10 @@ test('who may not, and what is not there', async () => {
     code: 1,
     text: expect.stringContaining('there is no backup in'),
   })
+  expect(await cli('list', join(folder, 'nothing'))).toEqual({
+    code: 1,
+    text: expect.stringContaining('there is no folder'),
+  })
   expect((await cli('list', archive, 'too much')).code).toBe(1)
   await expect(client.query("select alopex_backup_read('CURRENT', 0, 10)")).rejects.toMatchObject({ code: '55000' })
   await client.query('select count(*) from alopex_backup_begin()')
