@@ -35,6 +35,7 @@ const DEFERRED = [
   'sql/planner/scan/prune.ts',
   'sql/planner/select/set-operation.ts',
   'sql/session/functions/datum-size.ts',
+  'sql/session/inlining.ts',
   'sql/session/utilities/cursor-plans.ts',
   'sql/types/datetime/from-char.ts',
   'sql/types/datetime/to-char.ts',
