@@ -492,6 +492,8 @@ export class Group {
   /** Who is a member is never decided ahead. */
   #runAhead(): void {
     if (!this.#runsAhead || !this.#leads || this.#raft.uncommittedBytes > AHEAD_BYTES) return
+    // Raft steps down before its host hears of it, and may have replaced what the disk has just saved.
+    if (this.#raft.role !== 'leader') return
     const saved = this.#store.entries(this.#handed + 1, this.#synced + 1, Number.POSITIVE_INFINITY) ?? []
     const change = saved.findIndex((entry) => entry.change !== undefined)
     const entries = change < 0 ? saved : saved.slice(0, change)

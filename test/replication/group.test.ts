@@ -1,5 +1,5 @@
 /** Three nodes in one process, over stores in memory: what one commits, the others show, whoever leads. */
-import { afterEach, expect, test } from 'vitest'
+import { afterEach, expect, test, vi } from 'vitest'
 import { EntryStore } from '../../replication/log/entry-store.ts'
 import { Group, type GroupMessage } from '../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
@@ -201,6 +201,37 @@ test('what a leader ran ahead with is agreed when nobody took its place, also af
   expect(await leader()).toBe(first)
   start(third)
   for (const node of nodes) await shows(node, 'a', 'alone')
+})
+
+test('a leader that is replaced while its disk is busy does not run ahead with what the disk then has', async () => {
+  await three()
+  nodes[0]!.group.campaign()
+  const first = await leader()
+  await put(await kvOf(first), 'a', 'shared')
+  for (const node of nodes) await shows(node, 'a', 'shared')
+  first.group.awaits(new Set(), true)
+  let replacing: GroupMessage | undefined
+  isSent = (message) => {
+    if (message.kind === 'append' && message.to === first.id) replacing ??= message
+    return message.from !== first.id && message.to !== first.id
+  }
+  const writeThen = first.engine.writeThen.bind(first.engine)
+  const slowWrites: (() => void)[] = []
+  const disk = vi.spyOn(first.engine, 'writeThen').mockImplementation((batch, durability, done) => {
+    writeThen(batch, durability, (error) => slowWrites.push(() => done(error)))
+  })
+  const refused = expect(put(await kvOf(first), 'a', 'alone')).rejects.toThrow()
+  await until(() => slowWrites[0])
+  for (const node of nodes) if (node !== first) node.group.lost(first.id)
+
+  // Both in one turn of the event loop, as when a process wakes up.
+  first.group.receive(await until(() => replacing))
+  disk.mockRestore()
+  for (const finish of slowWrites) finish()
+  isSent = () => true
+  await refused
+  await first.group.readBarrier()
+  expect(read(await kvOf(first), 'a')).toBe('shared')
 })
 
 // ── Large commits ────────────────────────────────────────────────────────────────────────────────────────────────
