@@ -307,7 +307,9 @@ const tlsOptions = ({ authority, certificate, key }: Credentials) =>
 function onFrames(socket: Socket, reader: FrameReader, take: (value: unknown) => void): void {
   const next = (): unknown => {
     try {
-      return socket.destroyed ? undefined : reader.next()
+      const value = socket.destroyed ? undefined : reader.next()
+      if (value !== undefined && Object(value) !== value) throw new Error('a frame without an object')
+      return value
     } catch {
       socket.destroy()
       return undefined

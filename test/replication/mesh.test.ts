@@ -71,6 +71,13 @@ test('a node of another cluster reads nothing, nor does one without a certificat
   expect(heard).toEqual([])
 })
 
+test('a frame that holds no object ends its connection, and nothing else', async () => {
+  const port = await end(1).mesh.listen({ host: undefined, port: 0 })
+  const socket = connect(port, '127.0.0.1').resume()
+  socket.write('\0\0\0\x08\0\0\0\x04null')
+  await new Promise((resolve) => socket.on('close', resolve))
+})
+
 test('a node that knows the secret of another cluster is not heard', async () => {
   const one = end(1)
   const port = await one.mesh.listen({ host: undefined, port: 0 })
