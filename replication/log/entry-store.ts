@@ -41,8 +41,9 @@ const READ_AT_ONCE = 1000
 /** Room for an entry with a part of a large commit. */
 const SCRATCH_BYTES = (1 << 20) + 4096
 
-/** Elections raise the term by one. */
+/** Elections raise the term by one. A promotion goes to the next span of so many terms, in which each node has a part of its own. */
 const PROMOTION_TERMS = 1 << 20
+const PROMOTION_PARTS = 256
 
 const FIRST_RANGE = rangeId(1)
 
@@ -195,11 +196,13 @@ export class EntryStore implements LogStore {
 
   /**
    * The node goes on alone with what it has, as the only voter; the others follow. Its term is one that no election among them
-   * comes near.
+   * comes near, and that no other node takes if it is promoted too: terms tell whose history an entry belongs to.
    */
   promote(batch: Batch, self: NodeId, agreed: Uint8Array): void {
     const learners = new Set(everyone(this.members).filter((node) => node !== self))
-    const state: HardState = { term: this.state.term + PROMOTION_TERMS, votedFor: undefined, commit: this.lastIndex() }
+    const span = Math.floor(this.state.term / PROMOTION_TERMS) + 1
+    const term = (span + (self % PROMOTION_PARTS) / PROMOTION_PARTS) * PROMOTION_TERMS
+    const state: HardState = { term, votedFor: undefined, commit: this.lastIndex() }
     batch.putRaw('raft', this.#keys.state, encode(state))
     // All its entries count from now on; changes of members among them would undo this one.
     const changes = this.#recent.filter(({ index, change }) => index > this.applied && change !== undefined)

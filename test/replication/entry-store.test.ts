@@ -6,6 +6,7 @@ import { entryBytes } from '../../replication/raft/log.ts'
 import { NO_MEMBERS } from '../../replication/raft/members.ts'
 import type { Entry } from '../../replication/raft/message.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
+import { nodeId } from '../../storage/keys/brand.ts'
 import { chance } from '../concurrency/random.ts'
 
 test.each([100, 2000, 5000])('entries of %i bytes do not keep alive the buffers that they came in', async (length) => {
@@ -25,6 +26,23 @@ test.each([100, 2000, 5000])('entries of %i bytes do not keep alive the buffers 
   expect(kept.map(({ data }, at) => Buffer.compare(data, entries[at]!.data))).toEqual(entries.map(() => 0))
   const buffers = [...new Set(kept.map(({ data }) => data.buffer))]
   expect(buffers.reduce((sum, { byteLength }) => sum + byteLength, 0)).toBeLessThan(1.5 * 500 * length)
+})
+
+test('two nodes that were both promoted by force know that their entries differ', async () => {
+  const promoted = async (node: number): Promise<EntryStore> => {
+    const engine = openMemoryEngine()
+    const [founding, promotion] = [engine.createBatch(), engine.createBatch()]
+    EntryStore.found(founding, NO_MEMBERS, new Map())
+    await engine.write(founding, 'synced')
+    EntryStore.open(engine, 1)!.promote(promotion, nodeId(node), Buffer.from('{}'))
+    await engine.write(promotion, 'synced')
+    const store = EntryStore.open(engine, 1)!
+    store.saved([{ index: 2, term: store.state.term + 1, change: undefined, data: Buffer.of(node) }])
+    store.applied = 2
+    return store
+  }
+  const [one, two] = [await promoted(1), await promoted(2)]
+  expect([...one.missingFrom(two), ...two.missingFrom(one)].map(({ data }) => data[0])).toEqual([1, 2])
 })
 
 test.each([1, 2, 3])('seed %i: through appends, replacements and trims it is the list of its entries', async (seed) => {
