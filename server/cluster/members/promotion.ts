@@ -84,7 +84,9 @@ export class Promotions {
       case 'promotion':
         return undefined
       case 'position?':
-        this.#mesh.send(from, { kind: 'position', last: this.#roster.group.last, promotion })
+        // Any message would count as a sign that this node takes part.
+        if (!this.#roster.group.isClosed)
+          this.#mesh.send(from, { kind: 'position', last: this.#roster.group.last, promotion })
         return undefined
       case 'position':
         this.#positions.set(from, message.last)
@@ -140,9 +142,11 @@ export class Promotions {
     )
   }
 
-  /** Those that are there and have rows, and who of them has more of the log than this node. */
+  /** Those that answer and have rows, and who of them has more of the log than this node. */
   async #compareLogs(): Promise<{ readonly asked: readonly string[]; readonly newest: string | undefined }> {
-    const others = replicasOf(this.#roster.holders, this.#roster.self).filter((node) => this.#roster.isThere(node))
+    // Also silent ones: replicas have nothing to say to each other.
+    const isConnected = (node: NodeId): boolean => this.#mesh.silence(node) !== undefined
+    const others = replicasOf(this.#roster.holders, this.#roster.self).filter(isConnected)
     this.#positions.clear()
     for (let waited = 0; waited < ASK_MS && others.some((node) => !this.#positions.has(node)); waited += 50) {
       for (const node of others) this.#mesh.send(node, { kind: 'position?', promotion: this.current })
@@ -160,8 +164,7 @@ export class Promotions {
     return { asked: [...this.#positions.keys()].map(nameOf), newest: newest && nameOf(newest) }
   }
 
-  /** Rejects where there is another way, or a better node. Gives the new promotion's number, and what it may lose. */
-  async force(isForced: boolean): Promise<{ readonly promotion: number; readonly loss: string }> {
+  #checkNoOtherWay(): void {
     if (this.#roster.agreement.isDistributed) throw notSupported('promoting a node of a distributed cluster by force')
     const { leader } = this.#roster.group
     if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
@@ -175,7 +178,14 @@ export class Promotions {
       throw sqlError('55000', 'the nodes that are there elect a primary by themselves', {
         hint: 'It takes some seconds: alopex-cli replication status.',
       })
+  }
+
+  /** Rejects where there is another way, or a better node. Gives the new promotion's number, and what it may lose. */
+  async force(isForced: boolean): Promise<{ readonly promotion: number; readonly loss: string }> {
+    this.#checkNoOtherWay()
     const { asked, newest } = await this.#compareLogs()
+    // The answers have shown who is there.
+    this.#checkNoOtherWay()
     if (newest !== undefined)
       throw sqlError('55000', `"${newest}" has commits that this node lacks`, {
         hint: `Promote that one: alopex-cli replication promote ${newest}${isForced ? ' --force' : ''}.`,
