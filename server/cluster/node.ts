@@ -212,7 +212,9 @@ export class Node implements Cluster {
         `the nodes of this cluster have agreed on ${this.wantedPolicy}: ALTER SYSTEM SET alopex.replication = '${replication}' changes it`,
       )
     if (isCopy && !this.#state.identity.isForReads) await this.#untilCounted()
-    await this.#serving.reopen()
+    // One copy may be followed by another.
+    do await this.#serving.reopen()
+    while (this.#state.isCopying && !this.#state.isClosing)
     this.#recovery.tellLost()
   }
 

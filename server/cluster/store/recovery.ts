@@ -141,7 +141,7 @@ export class Recovery {
   tellLost(): void {
     const { folder, name, log, openEngine } = this.#options
     const { state, roster } = this.#parts
-    if (state.isClosing) return
+    if (state.isClosing || state.isCopying) return
     this.reported = this.reported
       .then(async () => {
         for (const aside of unreported(folder)) {
@@ -192,8 +192,11 @@ export class Recovery {
       // The next start goes on from what the folder has.
       if (state.isClosing) return
       await openGroup()
-      await roster.group.readBarrier()
       state.isCopying = false
+      await roster.group.readBarrier().catch((error: unknown) => {
+        // Else the log does not reach back to this copy, or another history has begun: the next copy has its turn.
+        if (!state.isCopying && !state.isClosing) throw error
+      })
     })
     void serving.reopen().then(() => this.tellLost())
   }
