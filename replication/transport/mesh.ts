@@ -3,7 +3,7 @@
  * connections that the others have made. Both sides prove that they know the cluster's secret before anything else is said:
  *
  *     listener ──▶ { nonce }
- *     dialler  ──▶ { protocol, cluster, from, nonce, proof, version }
+ *     dialler  ──▶ { protocol, cluster, from, nonce, proof, version, introduction }
  *     listener ──▶ { proof, version }                          then messages, one way, and signs of life the other way
  *
  * A message is lost when there is no connection: Raft sends again. Nodes that are reached from other machines speak TLS, each side
@@ -46,6 +46,10 @@ export interface MeshOptions {
   readonly self: NodeId
   /** Where this node's clients connect. */
   readonly sqlPort?: number
+  /** What this node says of itself to those whom it dials. */
+  introduction?(): object | undefined
+  /** That node has dialled this one, and proved itself. Earlier releases say nothing of themselves. */
+  introduced?(node: NodeId, introduction: object): void
   received(message: unknown, from: NodeId): void
   /** That node's connection to this one has ended. */
   lost(node: NodeId): void
@@ -64,6 +68,7 @@ interface Hello {
   readonly nonce: string
   readonly proof: string
   readonly version?: number
+  readonly introduction?: object
 }
 
 export class Mesh {
@@ -142,6 +147,11 @@ export class Mesh {
     if (heard !== undefined) write(heard.socket, message)
   }
 
+  /** What is sent there arrives, as far as is known. */
+  reaches(node: NodeId): boolean {
+    return this.#peers.get(node)?.isProved === true
+  }
+
   /** Bytes that wait to be sent there. */
   backlog(to: NodeId): number {
     return this.#peers.get(to)?.backlog ?? 0
@@ -195,6 +205,7 @@ export class Mesh {
       socket.setTimeout(0)
       this.#heard.set(from, { socket, at: performance.now() })
       write(socket, { proof: proofOf(secret, hello.nonce), version: VERSION })
+      if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
       const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)
       socket.on('close', () => clearInterval(alive))
@@ -263,7 +274,8 @@ class Peer {
       const { nonce, proof, version } = value as { readonly nonce?: string; readonly proof?: string; version?: number }
       if (nonce !== undefined) {
         const answer = proofOf(secret, `${nonce} ${self}`)
-        write(socket, { protocol: PROTOCOL, cluster, from: self, nonce: own, proof: answer, version: VERSION })
+        const hello = { protocol: PROTOCOL, cluster, from: self, nonce: own, proof: answer, version: VERSION }
+        write(socket, { ...hello, introduction: this.#options.introduction?.() })
       } else if (proof === undefined || !isProof(proof, secret, own)) socket.destroy()
       else {
         this.#isProved = true
@@ -278,6 +290,9 @@ class Peer {
     }, ALIVE_MS)
   }
 
+  get isProved(): boolean {
+    return this.#isProved
+  }
   get backlog(): number {
     return this.#socket?.writableLength ?? 0
   }

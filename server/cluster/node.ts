@@ -122,6 +122,12 @@ export class Node implements Cluster {
       secret: this.#secret,
       self: nodeId(identity.id),
       sqlPort: addressOf(options.address).port,
+      introduction: () => (options.isProgram ? undefined : this.#contact),
+      introduced: (node, contact) => {
+        if (this.#mesh.reaches(node)) return
+        this.#roster.introductions.set(node, contact as Contact)
+        if (this.#group !== undefined) this.#connect()
+      },
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
       lost: (node) => {
@@ -402,7 +408,7 @@ export class Node implements Cluster {
     return { ...(isForReads && { isForReads }), ...(isWitness && { isWitness }) }
   }
   #connect(): void {
-    this.#mesh.setPeers(new Map([...this.#roster.contacts()].map(([node, { host, port }]) => [node, { host, port }])))
+    this.#mesh.setPeers(new Map([...this.#roster.dialled()].map(([node, { host, port }]) => [node, { host, port }])))
   }
 
   // ── What the group finds, and time ─────────────────────────────────────────────────────────────────────────────

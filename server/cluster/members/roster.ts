@@ -55,6 +55,8 @@ export interface Place {
 
 export class Roster {
   readonly cards = new Map<NodeId, Card>()
+  /** What nodes have said of themselves when they dialled this one, and it could not answer. */
+  readonly introductions = new Map<NodeId, Contact>()
   readonly self: NodeId
   readonly whereabouts = new Whereabouts()
   /** Another one whenever the store is opened. */
@@ -85,6 +87,21 @@ export class Roster {
   contacts(): Map<NodeId, Contact> {
     const members = [...this.group.contacts].filter(([node]) => node !== CLUSTER)
     return new Map(members.map(([node, data]) => [node, readContact(data)]))
+  }
+  /**
+   * Whom this node dials. The log cannot bring what is needed to get the log: a primary that joined while this node was away, or
+   * where a member listens now. A member is not followed to another host: that may be a copy of its machine, with its vote.
+   */
+  dialled(): Map<NodeId, Contact> {
+    const contacts = this.contacts()
+    const lastKnown = Math.max(...contacts.keys(), this.agreement.lastRemoved)
+    for (const [node, told] of this.introductions) {
+      const known = contacts.get(node)
+      if (node > lastKnown) contacts.set(node, told)
+      else if (known !== undefined && (known.host ?? told.host) === told.host)
+        contacts.set(node, { ...known, port: told.port, ...(told.host && { host: told.host }) })
+    }
+    return contacts
   }
   nameOf(node: NodeId): string {
     return this.contacts().get(node)?.name ?? `${node}`

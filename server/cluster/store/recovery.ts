@@ -171,7 +171,7 @@ export class Recovery {
   copyAnew(from: NodeId | undefined, why = 'it lacks too much of the log', asideIn?: string): void {
     const { state, roster, serving, openGroup } = this.#parts
     if (state.isCopying || state.isClosing) return
-    const primary = from === undefined ? undefined : roster.contacts().get(from)
+    const primary = from === undefined ? undefined : roster.dialled().get(from)
     // A witness that leads has nothing to copy: another node has to come back, or a person to decide.
     if (primary === undefined || primary.isWitness === true) return
     state.isCopying = true
@@ -235,7 +235,7 @@ export class Recovery {
   /** Without the group, which is closed. */
   async #findPrimary(): Promise<Contact | undefined> {
     const { roster, secret } = this.#parts
-    const others = [...roster.contacts()].filter(([node]) => node !== roster.self).map(([, contact]) => contact)
+    const others = [...roster.dialled()].filter(([node]) => node !== roster.self).map(([, contact]) => contact)
     const answers = others.map(({ address, host }) => isPrimary(addressOf(address), secret, host !== undefined))
     return others[(await Promise.all(answers)).indexOf(true)]
   }
