@@ -1,6 +1,10 @@
 /** Nodes that come back to a cluster which has gone on without them. */
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { test } from 'vitest'
-import { ask, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
+import { ASIDE } from '../../server/cluster/store/pieces.ts'
+import { ask, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 
 async function two() {
   const start = nodeStarter()
@@ -29,4 +33,25 @@ test('a replica follows on when it begins to listen for other machines', { timeo
   await ask(first, 'insert into t values (1)')
   await untilAnswer(again, 'table t', [[1]])
   await untilAnswer(first, "select address from alopex_nodes where name = 'second'", [[`127.0.0.1:${again.port}`]])
+})
+
+test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {
+  const { first, second } = await two()
+  await first.kill()
+  await until(() => ask(second, 'select alopex_promote(true)').then(() => true))
+  await ask(await primaryOf([second]), 'create table ballast (filler text)')
+  const started = first.start()
+  const hasStore = (name: string): boolean => existsSync(join(first.folder, name, 'CURRENT'))
+  const isAside = (name: string): boolean => name.startsWith(ASIDE) && hasStore(name)
+  while (!(readdirSync(first.folder).some(isAside) && hasStore(''))) await sleep(1)
+  process.kill(first.pid, 'SIGSTOP')
+  try {
+    // More than the log keeps.
+    for (let part = 0; part < 9; part++)
+      await ask(second, "insert into ballast select repeat('x', 100000) from generate_series(1, 90)")
+  } finally {
+    process.kill(first.pid, 'SIGCONT')
+  }
+  await started
+  await untilAnswer(first, 'select count(*)::int from ballast', [[810]])
 })
