@@ -11,7 +11,14 @@ import { type Clock, systemClock } from '../../storage/keys/clock.ts'
 import { type KeySpan, TABLES } from '../../storage/keys/map.ts'
 import { readDirectory, split, writeChange } from '../../storage/router/directory.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
-import { answerRead, askInTurn, type Read, type ScanRead } from '../../storage/router/far/reads.ts'
+import {
+  type Answers,
+  answerRead,
+  askInTurn,
+  type KeysRead,
+  type Read,
+  type ScanRead,
+} from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 
 const ROWS = 300
@@ -133,6 +140,28 @@ describe('rows on other nodes', () => {
     const entries = new PageBuilder()
     for (const each of keys) entries.add(key('entry'), Buffer.from(each, 'latin1'))
     expect(rowsOf(far.getNamed!(entries, AT)).map(({ value }) => `${value}`)).toEqual(values)
+  })
+
+  test.each([false, true])('wide rows of many keys come in pieces; from an earlier release: %s', async (isOlder) => {
+    const { holders, whereabouts } = await cluster([], [0, 1, 2])
+    const { engine, whereabouts: there } = holders[1]!
+    const batch = engine.createBatch()
+    for (let n = 0; n < ROWS; n++) if (n % 7 > 0) batch.put(rowKey(n), AT, Buffer.alloc(50_000, n))
+    await engine.write(batch, 'buffered')
+    const sizes: number[] = []
+    const ask = askInTurn((_, read) => {
+      const { bytesMax: _bytes, ...whole } = read as KeysRead
+      const answer = answerRead(engine, there, isOlder ? whole : read) as Answers['keys']
+      sizes.push(Buffer.concat(answer.pages).length)
+      return isOlder ? { pages: answer.pages } : answer
+    })
+    const far = withFarRanges(holders[0]!.engine, { whereabouts, ask, clock: systemClock })
+    const keys = Array.from({ length: 400 }, (_, n) => rowKey((n * 37) % 320))
+    const found = (from: Engine) =>
+      rowsOf(from.getMany(keys, AT)).map((row) => [row.key, row.value.length, row.value[0]])
+    expect(found(far)).toEqual(found(engine))
+    if (isOlder) expect(sizes).toHaveLength(1)
+    else expect(Math.max(...sizes)).toBeLessThan(3 << 20)
   })
 
   test('an answer is used again only while it must be the same', async () => {

@@ -43,6 +43,8 @@ export interface FarOptions {
 export const withFarRanges = (local: Engine, options: FarOptions): Engine => new FarEngine(local, options)
 
 const KEPT_BYTES_MAX = 8 << 20
+/** Rows of many keys come in pieces of about this size: each has to arrive before its holder counts as silent. */
+const GATHERED_BYTES = 1 << 20
 const SIZES_MAX = 4096
 /** Sizes are asked for with every plan: one that was fetched is used for so long, also when its range is written. */
 const SIZE_MS = 1000
@@ -197,13 +199,13 @@ class FarEngine implements Engine, ScanHost {
 
   /** One read for all ranges that have the same nodes, and all reads at once. Undefined: try again. */
   #gather(keys: readonly Key[], at: Timestamp): Page | undefined {
-    const here: Source = { keys: [], rows: Buffer.alloc(0), next: 0 }
+    const here: Source = { keys: [], pages: [], next: 0 }
     const parts: (Source & KeysPart)[] = []
     const sources = keys.map((key) => {
       let part = parts.find(({ route }) => route.from <= key && key < route.to)
       const route = part === undefined ? this.#routeApart(key) : undefined
       if (route !== undefined) {
-        part = { route, keys: [], rows: here.rows, next: 0 }
+        part = { route, keys: [], pages: [], next: 0 }
         parts.push(part)
       }
       const source: Source = part ?? here
@@ -215,21 +217,27 @@ class FarEngine implements Engine, ScanHost {
       const name = this.whereabouts.has(part.route) ? '' : part.route.nodes.join()
       groups.set(name, [...(groups.get(name) ?? []), part])
     }
-    const begun = Array.from(groups.values(), (group) => ({
-      group,
-      asked: this.#begin({ kind: 'keys', parts: group.map(({ route, keys }) => ({ route, keys })), at }),
-    }))
+    const begin = (group: typeof parts) => {
+      const wanted = group.map(({ route, keys }) => ({ route, keys }))
+      return { group, asked: this.#begin({ kind: 'keys', parts: wanted, at, bytesMax: GATHERED_BYTES }) }
+    }
+    const begun = Array.from(groups.values(), begin)
     try {
       for (let next = begun.pop(); next !== undefined; next = begun.pop()) {
         const answer = this.#wait(next.group[0]!.route, next.asked) as Answers['keys'] | undefined
         if (answer === undefined) return undefined
-        for (const [place, part] of next.group.entries()) part.rows = asBuffer(answer.pages[place]!)
+        for (const [place, part] of next.group.entries()) {
+          part.pages.push(asBuffer(answer.pages[place]!))
+          part.keys = part.keys.slice(answer.counts?.[place] ?? part.keys.length)
+        }
+        const rest = next.group.filter((part) => part.keys.length > 0)
+        if (rest.length > 0) begun.unshift(begin(rest))
       }
     } finally {
       for (const { asked } of begun) asked.forget()
     }
     const { buffer, bytes } = this.local.getMany(here.keys, at)
-    here.rows = buffer.subarray(0, bytes)
+    here.pages.push(buffer.subarray(0, bytes))
     return merge(keys, sources, this.#merged)
   }
 
@@ -354,10 +362,10 @@ class FarEngine implements Engine, ScanHost {
   close: Engine['close'] = () => this.local.close()
 }
 
-/** The rows that were found for some of the keys, and the place of the next one. */
+/** For some of the keys: those still to be looked up, the rows that were found, and the place of the next one in the first page. */
 interface Source {
-  readonly keys: Key[]
-  rows: Buffer
+  keys: Key[]
+  readonly pages: Buffer[]
   next: number
 }
 
@@ -365,8 +373,12 @@ function merge(keys: readonly Key[], sources: readonly Source[], page: PageBuild
   page.clear()
   for (const [place, key] of keys.entries()) {
     const source = sources[place]!
-    const { rows, next } = source
-    if (next === rows.length || rowKey(rows, next) !== key) continue
+    while (source.next === source.pages[0]?.length) {
+      source.pages.shift()
+      source.next = 0
+    }
+    const [rows, next] = [source.pages[0], source.next]
+    if (rows === undefined || rowKey(rows, next) !== key) continue
     page.add(key, rowValue(rows, next), rowTimestamp(rows, next))
     source.next = nextRow(rows, next)
   }

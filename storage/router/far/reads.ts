@@ -19,12 +19,19 @@ export type ScanManner = Pick<ScanOptions, 'at' | 'reverse' | 'tombstones' | 've
 /** Plain data, about the span of each route. */
 export type Read =
   | { readonly kind: 'key'; readonly route: Route; readonly key: Key; readonly at: Timestamp }
-  /** The routes have the same nodes. */
-  | { readonly kind: 'keys'; readonly parts: readonly KeysPart[]; readonly at: Timestamp }
+  | KeysRead
   | ScanRead
   | { readonly kind: 'changed'; readonly route: Route; readonly after: Timestamp }
   | { readonly kind: 'size'; readonly route: Route }
 
+export interface KeysRead {
+  readonly kind: 'keys'
+  /** The routes have the same nodes. */
+  readonly parts: readonly KeysPart[]
+  readonly at: Timestamp
+  /** The answer may stop behind so many bytes. Nodes of earlier releases ask for all keys, and answer for all. */
+  readonly bytesMax?: number
+}
 export interface KeysPart {
   readonly route: Route
   readonly keys: readonly Key[]
@@ -41,8 +48,8 @@ export interface ScanRead {
 
 export interface Answers {
   readonly key: { readonly found?: { readonly value: Uint8Array; readonly at: Timestamp }; readonly newest: Newest }
-  /** A page's bytes for each part. */
-  readonly keys: { readonly pages: readonly Uint8Array[] }
+  /** For each part: a page's bytes, and how many of its keys were looked up. */
+  readonly keys: { readonly pages: readonly Uint8Array[]; readonly counts?: readonly number[] }
   /** `last`: where to go on; none at the end. */
   readonly scan: {
     readonly rows: Uint8Array
@@ -73,6 +80,8 @@ export type Ask = (read: Read) => Asked
 const ANSWER_BYTES = 512 << 10
 const COUNTED_BYTES = 8 << 20
 const PAGE_ROWS = 4096
+/** Looked up at once, at most: only then is it known how wide their rows are. */
+const KEYS_MAX = 64
 export const NEWEST: Timestamp = timestamp(Number.MAX_SAFE_INTEGER)
 
 export function routesOf(read: Read): readonly Route[] {
@@ -113,12 +122,7 @@ function answerOf(engine: Engine, read: Read): Answer {
       return { newest, found: { value: copyOf(found.buffer, found.start, found.end), at: found.timestamp } }
     }
     case 'keys':
-      return {
-        pages: read.parts.map(({ route, keys }) => {
-          const { buffer, bytes } = engine.getMany(keys, atMost(route, read.at))
-          return copyOf(buffer, 0, bytes)
-        }),
-      }
+      return getSome(engine, read)
     case 'scan':
       return scanAll(engine, read)
     case 'changed':
@@ -142,6 +146,26 @@ function newestIn(engine: Engine, { upTo }: Route, key: Key): Newest {
   } finally {
     scanner.close()
   }
+}
+
+function getSome(engine: Engine, { parts, at, bytesMax = Number.POSITIVE_INFINITY }: KeysRead): Answers['keys'] {
+  const pages: Buffer[] = []
+  const counts: number[] = []
+  let room = bytesMax
+  for (const { route, keys } of parts) {
+    const found: Buffer[] = []
+    let count = 0
+    while (count < keys.length && room > 0) {
+      const some = keys.slice(count, count + Math.min(count + 1, KEYS_MAX))
+      const { buffer, bytes } = engine.getMany(some, atMost(route, at))
+      found.push(copyOf(buffer, 0, bytes))
+      count += some.length
+      room -= bytes
+    }
+    pages.push(Buffer.concat(found))
+    counts.push(count)
+  }
+  return { pages, counts }
 }
 
 function isChanged(engine: Engine, { from, to, upTo }: Route, after: Timestamp): boolean {
