@@ -1,5 +1,5 @@
 /** What nodes tell each other about the ranges of a distributed cluster, beside what their Raft groups say. */
-import type { Key, NodeId, RangeId } from '../../storage/keys/brand.ts'
+import type { Key, NodeId, RangeId, Timestamp } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import type { GroupMessage } from '../log/group.ts'
 import type { Position, Snapshot } from '../raft/message.ts'
@@ -40,6 +40,8 @@ export interface Peeked {
 export interface Cursor {
   readonly isRow: boolean
   readonly key: Key
+  /** The row's versions down to this one were given. Whoever copies sends a cursor back as it came. */
+  readonly at?: Timestamp
 }
 export interface PageWanted {
   readonly kind: 'page-wanted'

@@ -6,15 +6,15 @@
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { type Batch, type Engine, PAGE_HEADER_BYTES } from '../../storage/engine/engine.ts'
 import { nextRow, rowKey, rowTimestamp, u32, valueBytes } from '../../storage/engine/page.ts'
-import { type Key, type RangeId, timestamp } from '../../storage/keys/brand.ts'
+import type { Key, RangeId, Timestamp } from '../../storage/keys/brand.ts'
 import { type KeySpan, rangeSpan } from '../../storage/keys/map.ts'
 import type { RangeEntry } from '../../storage/router/directory.ts'
+import { NEWEST, scanAfter } from '../../storage/router/far/reads.ts'
 import { requestKeyOf } from './desk.ts'
 import type { CopiedPage, Cursor } from './messages.ts'
 
 const PAGE_BYTES = 1 << 20
 const SCANNED_ROWS = 1024
-const NEWEST = timestamp(Number.MAX_SAFE_INTEGER)
 
 const unversionedSpan = (range: RangeId): KeySpan => rangeSpan(`${range}/`)
 
@@ -23,7 +23,7 @@ export function readPage(engine: Engine, entry: RangeEntry, cursor?: Cursor): Pi
   const request = engine.getRaw('raft', requestKeyOf(entry.id))
   if (request !== undefined) batch.putRaw('raft', requestKeyOf(entry.id), request)
   let next = cursor?.isRow === true ? cursor : readUnversioned(engine, entry, cursor?.key, batch)
-  if (next.isRow) next = readRows(engine, { from: next.key, to: entry.to }, batch)
+  if (next.isRow) next = readRows(engine, { from: next.key, to: entry.to }, batch, PAGE_BYTES, next.at)
   return { data: batch.serialize(), next: next.isRow && next.key === entry.to ? undefined : next }
 }
 
@@ -36,15 +36,20 @@ function readUnversioned(engine: Engine, entry: RangeEntry, from: Key | undefine
   return { isRow: true, key: entry.from }
 }
 
-/** All versions of a key lie in one page. */
-export function readRows(engine: Engine, { from, to }: KeySpan, batch: Batch, bytesMax = PAGE_BYTES): Cursor {
-  const scanner = engine.scan({ from, to, at: NEWEST, versions: true })
-  let last: Key | undefined
+/** A page may end among the versions of a key: an old snapshot keeps all of a busy row's. `given`: as a cursor's `at`. */
+export function readRows(
+  engine: Engine,
+  { from, to }: KeySpan,
+  batch: Batch,
+  bytesMax: number,
+  given?: Timestamp,
+): Cursor {
+  const after = given === undefined ? undefined : { key: from, at: given }
+  const scanner = scanAfter(engine, { from, to, at: NEWEST, versions: true }, after)
   try {
     for (let page = scanner.next(SCANNED_ROWS); page !== undefined; page = scanner.next(SCANNED_ROWS)) {
       const { buffer, bytes } = page
       for (let at = 0; at < bytes; at = nextRow(buffer, at)) {
-        if (last !== undefined && rowKey(buffer, at) !== last) return { isRow: true, key: rowKey(buffer, at) }
         batch.putBytes(
           buffer,
           at + PAGE_HEADER_BYTES,
@@ -52,7 +57,7 @@ export function readRows(engine: Engine, { from, to }: KeySpan, batch: Batch, by
           valueBytes(buffer, at),
           rowTimestamp(buffer, at),
         )
-        if (batch.bytes >= bytesMax) last ??= rowKey(buffer, at)
+        if (batch.bytes >= bytesMax) return { isRow: true, key: rowKey(buffer, at), at: rowTimestamp(buffer, at) }
       }
     }
     return { isRow: true, key: to }

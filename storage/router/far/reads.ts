@@ -229,11 +229,12 @@ export function lastOf({ buffer, count }: Page): Position {
 export function scanAfter(engine: Engine, options: ScanOptions, after: Position | undefined): Scanner {
   if (after === undefined || after.key < options.from || after.key >= options.to) return engine.scan(options)
   const { reverse, versions } = options
+  const plain = { ...options, countOnly: false, valueBytes: undefined }
+  if (versions && !reverse) return versionsAfter(engine, plain, after)
   const rest = reverse ? { to: keyBehind(after.key) } : { from: after.key }
-  const scanner = engine.scan({ ...options, ...rest, countOnly: false, valueBytes: undefined })
+  const scanner = engine.scan({ ...plain, ...rest })
   const isGiven = (buffer: Buffer, o: number): boolean =>
-    rowKey(buffer, o) === after.key &&
-    (!versions || (reverse ? rowTimestamp(buffer, o) <= after.at : rowTimestamp(buffer, o) >= after.at))
+    rowKey(buffer, o) === after.key && (!versions || rowTimestamp(buffer, o) <= after.at)
   return {
     next(rows) {
       for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
@@ -244,6 +245,22 @@ export function scanAfter(engine: Engine, options: ScanOptions, after: Position 
       return undefined
     },
     close: () => scanner.close(),
+  }
+}
+
+/** The key's newer versions are not read again: a busy row may have millions. */
+function versionsAfter(engine: Engine, options: ScanOptions, { key, at }: Position): Scanner {
+  const older = engine.scan({ ...options, from: key, to: keyBehind(key), at: timestamp(Math.min(options.at, at - 1)) })
+  let others: Scanner | undefined
+  return {
+    next(rows) {
+      const page = others === undefined ? older.next(rows) : undefined
+      return page ?? (others ??= engine.scan({ ...options, from: keyBehind(key) })).next(rows)
+    },
+    close() {
+      older.close()
+      others?.close()
+    },
   }
 }
 
