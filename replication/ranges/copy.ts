@@ -76,11 +76,12 @@ export class Copy {
     this.#asking = undefined
   }
 
-  look(): void {
+  /** `busyLooks`: so much longer a page may take. */
+  look(busyLooks: number): void {
     const asking = this.#asking
     if (asking === undefined) return
-    if (++asking.looks >= PATIENT_LOOKS) this.cancel()
-    else if (asking.looks % AGAIN_LOOKS === 0) this.#ask(asking.wanted)
+    if (++asking.looks >= PATIENT_LOOKS + busyLooks) this.cancel()
+    else if (asking.looks % (AGAIN_LOOKS + busyLooks) === 0) this.#ask(asking.wanted)
   }
 
   /** Nothing more is written. */

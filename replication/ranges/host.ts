@@ -12,6 +12,9 @@ import type { RangeMessage } from './messages.ts'
 /** Whatever waits or repeats is looked at so often. Time is counted in looks: a node that was held up has its messages still unread. */
 export const LOOK_MS = 200
 
+/** How many looks more a message may take. None, unless it has a huge value: nodes say nothing while they take that in. */
+export const looksFor = ({ data }: { readonly data: Uint8Array }): number => Math.floor(data.length / (2 << 20))
+
 /** Keeps something that is derived from this node's rows. */
 export interface RowsWatcher {
   /** They are in the store, and the whereabouts do not tell of them yet. */

@@ -19,6 +19,7 @@ import { type Done, notLeader } from '../log/commits.ts'
 import type { Group } from '../log/group.ts'
 import type { Position } from '../raft/message.ts'
 import { compareStreams, putRequest } from './desk.ts'
+import { looksFor } from './host.ts'
 import type { Answer, Peek, Peeked, Request, Stream } from './messages.ts'
 
 /** After a refusal: leaders change within milliseconds. */
@@ -172,21 +173,28 @@ export class Link implements RangeLog, FarLog {
     }
   }
 
-  /** Called at a steady pace. */
-  look(): void {
+  /** For how many looks its largest request may keep nodes busy. Without a copy here, what is so slow could not be read back. */
+  get busyLooks(): number {
+    if (this.#options.near() === undefined) return 0
+    return this.#pending.reduce((most, { request }) => Math.max(most, looksFor(request)), 0)
+  }
+
+  /** Called at a steady pace. `busyLooks`: the most of any link, for ranges share their nodes. */
+  look(busyLooks: number): void {
+    const patience = PATIENT_LOOKS + busyLooks
     const leader = this.#options.leader()
     for (const [id, peeking] of this.#peeking) {
-      if (++peeking.looks < PATIENT_LOOKS) continue
+      if (++peeking.looks < patience) continue
       if (leader === undefined) {
         this.#peeking.delete(id)
         peeking.reject(rangeAway(this.#options.range))
-      } else if (peeking.looks % PATIENT_LOOKS === 0) this.#options.send(leader, peeking.peek)
+      } else if (peeking.looks % patience === 0) this.#options.send(leader, peeking.peek)
     }
-    if (this.#pending.length === 0 || ++this.#looks < PATIENT_LOOKS) return
+    if (this.#pending.length === 0 || ++this.#looks < patience) return
     if (this.#looks >= NEAR_LOOKS) this.applied(false)
     if (this.#unanswered === undefined) return
     if (leader === undefined) this.#giveUp(rangeAway(this.#options.range))
-    else if (this.#looks % PATIENT_LOOKS === 0) this.#try()
+    else if (this.#looks % patience === 0) this.#try()
   }
 
   #giveUp(error: KvError): void {

@@ -89,9 +89,10 @@ export class Links {
   look(): void {
     for (const teller of this.#tellers.values()) teller.looks++
     for (const range of this.#told.keys()) if (!this.#replicas.entries.has(range)) this.#told.delete(range)
+    const busyLooks = Math.max(0, ...Array.from(this.#links.values(), (link) => link.busyLooks))
     for (const [range, link] of this.#links) {
       if (link.isClosed) this.#links.delete(range)
-      else link.look()
+      else link.look(busyLooks)
     }
     this.#publish()
   }

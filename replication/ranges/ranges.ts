@@ -182,7 +182,7 @@ export class RangeGroups {
         replica?.give(message, from)
         return
       case 'page':
-        replica?.copy?.receive(message)
+        replica?.takePage(message)
         return
       case 'led':
         this.#links.told(message.ranges, from)

@@ -21,9 +21,9 @@ import { NO_DATA } from '../raft/message.ts'
 import { VERSION } from '../transport/version.ts'
 import type { Copied, Copy } from './copy.ts'
 import { Desk, requestKeyOf, termOfRequests } from './desk.ts'
-import type { Host } from './host.ts'
+import { type Host, looksFor } from './host.ts'
 import { peekAt } from './link.ts'
-import type { Led, PageWanted, Peek, Request } from './messages.ts'
+import type { CopiedPage, Led, PageWanted, Peek, Request } from './messages.ts'
 import { readPage } from './pages.ts'
 import { areSame, stepsTo, wantedLeader, wantedMembers } from './steering.ts'
 
@@ -74,6 +74,8 @@ export class Replica {
   #desk: Desk | undefined
   /** Tells one making of its rows from another. */
   #making = 0
+  /** For the largest page that has come, in time or not. */
+  #pageLooks = 0
   #mayApply: (() => void) | undefined
   /** As a leader: how many looks ago each member with rows was heard. */
   readonly #heard = new Map<NodeId, number>()
@@ -249,6 +251,11 @@ export class Replica {
     this.#host.send(to, { kind: 'page', range: this.id, id, making: this.#making, term: group.term, ...first, ...page })
   }
 
+  takePage(page: CopiedPage): void {
+    this.#pageLooks = Math.max(this.#pageLooks, looksFor(page))
+    this.copy?.receive(page)
+  }
+
   /** Undefined: it does not lead. */
   led(): Led | undefined {
     const { group, entry } = this
@@ -320,7 +327,7 @@ export class Replica {
     this.looks++
     this.leaderLooks++
     for (const [node, looks] of this.#heard) this.#heard.set(node, looks + 1)
-    this.copy?.look()
+    this.copy?.look(this.#pageLooks)
     this.steer()
     // Where there is a leader, the others say no.
     const group = this.rows === 'lacking' ? undefined : this.group
