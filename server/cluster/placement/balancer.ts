@@ -216,11 +216,13 @@ export class Balancer {
     if (at === 'border') return range.border
     if (at === 'writes') return partingKey(await sampleWrites(kv, range))
     const { rangeBytes } = settings().limits
-    const [bytes = 0] = await this.census.measure([[range.state, range.inUse]])
+    const inUse = this.census.inUse(range.state)
+    if (inUse === undefined) return undefined
+    const [bytes = 0] = await this.census.measure([[range.state, inUse]])
     if (bytes <= rangeBytes) return undefined
     const holder = this.census.holderOf(range.state)
     // The estimate counts old versions too, which go by themselves.
-    return holder && (await survey.middle(holder, range.inUse, rangeBytes))
+    return holder && (await survey.middle(holder, inUse, rangeBytes))
   }
 
   /** Where they lie apart, the smaller one goes to the other. */

@@ -34,8 +34,6 @@ export interface Settings {
 export interface CountedRange extends RangeFacts, KeySpan {
   readonly state: RangeState
   readonly tables: readonly string[]
-  /** From its first table to its last. What lies around that was dropped, and stays only for a snapshot or a backup. */
-  readonly inUse: KeySpan
   readonly border: Key | undefined
   /** Milliseconds a second that its writes have waited for its log. */
   readonly waitedMs: number
@@ -166,6 +164,13 @@ export class Census {
     return sizes
   }
 
+  /** From its first table to its last, if it has any. What lies around that was dropped, and stays only for a snapshot or a backup. */
+  inUse(range: RangeState): KeySpan | undefined {
+    // No table has fewer copies than one: so the room for new tables, where dropped ones lie too, is left out.
+    const { extents } = contentsOf([range], this.#options.database.extents(1))[0]!
+    return extents[0] && overlap(range, { from: extents[0].from, to: extents.at(-1)!.to })
+  }
+
   /** One that has all of it, and can be asked. */
   holderOf(range: RangeState): NodeId | undefined {
     const { roster } = this.#options
@@ -204,7 +209,6 @@ export class Census {
         to,
         state,
         tables: extents.flatMap(({ name }) => name ?? []),
-        inUse: overlap(state, { from: extents[0]?.from ?? from, to: extents.at(-1)?.to ?? to }),
         holders,
         leader: holders.includes(meant) && isAlive(meant) ? meant : leader,
         isPlaced: placement !== undefined,
