@@ -23,6 +23,7 @@ import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
 import { withoutKnownSupports } from './supports.ts'
 import { tablesCalled } from './table-names.ts'
+import { underUsersPath } from './users-path.ts'
 
 export interface ImportOptions {
   readonly from: string
@@ -259,7 +260,8 @@ async function load(
   if (format === 'jsonl') return await loadJson(client, table, file, keys, progress)
   const copyOptions = format === 'csv' ? FORMATS.csv.options() : 'FORMAT parquet'
   const pieces = bytesOf(file, (bytes) => progress.add(bytes))
-  return await copyIn(client, `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (${copyOptions})`, pieces)
+  const copy = `COPY ${nameOf(table)} ${listed(table)} FROM STDIN (${copyOptions})`
+  return await underUsersPath(client, () => copyIn(client, copy, pieces))
 }
 
 const ADVICE: readonly (readonly [ending: RegExp, advice: string])[] = [

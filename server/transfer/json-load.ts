@@ -1,4 +1,5 @@
 /** Loads a file of JSON objects: they go into a temporary table as text, and the server takes each column's values from there. */
+
 import type pg from 'pg'
 import { copyIn } from './copy-streams.ts'
 import { AS_IT_IS, listed, literal, nameOf, quoted } from './formats.ts'
@@ -7,6 +8,7 @@ import type { JsonKey } from './json-keys.ts'
 import { objectsOf } from './json-objects.ts'
 import type { Progress } from './progress.ts'
 import type { Table } from './schema.ts'
+import { underUsersPath } from './users-path.ts'
 
 /** `keys`: one for each of the table's columns, or none where an export has described the file. Gives the count of rows. */
 export async function loadJson(
@@ -34,11 +36,12 @@ export async function loadJson(
     if (field !== '') fields.push(`${quoted(field)} ${type}`)
     const value = convert(field === '' ? unnamedField(type) : `given.${quoted(field)}`)
     if (!takesDefaults || key?.isSparse !== true || !column.isNotNull || column.default === null) return value
-    return `CASE WHEN lines.line::json -> ${literal(field)} IS NULL THEN (${column.default})::${column.bareType} ELSE ${value} END`
+    return `CASE WHEN lines.line::json -> ${literal(field)}::text IS NULL THEN (${column.default})::${column.bareType} ELSE ${value} END`
   })
   const given = fields.length === 0 ? '' : `, json_to_record(lines.line::json) given (${fields.join(', ')})`
-  const { rowCount } = await client.query(`INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE
-    SELECT ${values.join(', ')} FROM pg_temp.alopex_lines lines${given}`)
+  const insert = `INSERT INTO ${nameOf(table)} ${listed(table)} OVERRIDING SYSTEM VALUE
+    SELECT ${values.join(', ')} FROM pg_temp.alopex_lines lines${given}`
+  const { rowCount } = await underUsersPath(client, () => client.query(insert))
   await client.query('DROP TABLE pg_temp.alopex_lines')
   return rowCount ?? 0
 }
@@ -86,14 +89,14 @@ function readingOf({ type, bareType, isHstore }: TypedColumn, key: JsonKey | und
 
 /** Of an object, as JSON shows an hstore, or of its text. The function that makes one has the type's name. */
 const hstoreOf = (json: string, type: string): string => `CASE json_typeof(${json})
-  WHEN 'object' THEN (SELECT coalesce(${type}(array_agg(pair.key), array_agg(pair.value)), '') FROM json_each_text(${json}) pair)
-  ELSE (${json} #>> '{}')::${type} END`
+  WHEN 'object' THEN (SELECT coalesce(${type}(pg_catalog.array_agg(pair.key), pg_catalog.array_agg(pair.value)), '') FROM json_each_text(${json}) pair)
+  ELSE (${json} #>> '{}'::text[])::${type} END`
 
 /** An array of one dimension, whose elements may be lists themselves. */
 const elementsOf = (json: string, type: string): string => `CASE json_typeof(${json})
   WHEN 'array' THEN ARRAY(SELECT nullif(item.value::text, 'null') FROM json_array_elements(${json}) item)::${type}
-  ELSE (${json} #>> '{}')::${type} END`
+  ELSE (${json} #>> '{}'::text[])::${type} END`
 
 /** No field of a record can have the key "". */
 const unnamedField = (type: string): string =>
-  `(SELECT one.value FROM json_to_record(json_build_object('value', lines.line::json -> '')) one (value ${type}))`
+  `(SELECT one.value FROM json_to_record(pg_catalog.json_build_object('value', lines.line::json -> ''::text)) one (value ${type}))`

@@ -78,7 +78,8 @@ async function inTransaction<T>(client: pg.ClientBase, work: (client: pg.ClientB
   await client.query('BEGIN ISOLATION LEVEL REPEATABLE READ')
   try {
     const result = await work(client)
-    await client.query('COMMIT')
+    // For deferred triggers: see users-path.ts.
+    await client.query('SET LOCAL search_path TO DEFAULT; COMMIT')
     return result
   } catch (error) {
     await client.query('ROLLBACK').catch(() => {})

@@ -1,13 +1,15 @@
 /** Text files as people save them, and what they are taken for. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { describe } from '../../server/transfer/delimited/describe.ts'
 import { columnsOf, loadText, type Told, understand } from '../../server/transfer/delimited/load.ts'
 import { exportTables } from '../../server/transfer/export.ts'
 import { importTables } from '../../server/transfer/import.ts'
+import { withClient } from '../../server/transfer/place.ts'
 import { QUIET } from '../../server/transfer/progress.ts'
 
 function fileOf(contents: string | Buffer, name = 'people.csv'): string {
@@ -329,4 +331,23 @@ test.each([
   ['Report; May\nid,tags,n\n', '1,a;b,2\n', '(1,a;b,2)'],
 ])('what every cell of a column holds is no separator: %j %j', async (head, line, row) => {
   expect((await load(head + line.repeat(250))).rows).toEqual(Array(250).fill(row))
+})
+
+test.each([
+  ['people.csv', 'name,age\nAnn,3\n'],
+  ['people.jsonl', '{"name": "Ann", "age": 3}\n'],
+])('the triggers of the table that %s goes into find other tables by their bare names', async (name, contents) => {
+  const from = fileOf(contents, name)
+  const folder = join(dirname(from), 'store')
+  const db = await Database.open(folder)
+  onTestFinished(() => db.close())
+  await db.execute(`CREATE TABLE people (name text, age int); CREATE TABLE audit (who text);
+    CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO audit VALUES (tg_name); RETURN new; END';
+    CREATE TRIGGER early BEFORE INSERT ON people FOR EACH ROW EXECUTE FUNCTION note();
+    CREATE CONSTRAINT TRIGGER late AFTER INSERT ON people INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()`)
+  await withClient({ folder, database: 'alopex' }, async (client) => {
+    if (name.endsWith('.jsonl')) await importTables(client, { from, append: true }, QUIET)
+    else await loadText(client, await understand(from, {}, QUIET, await columnsOf(client, 'people')), 'people', QUIET)
+  })
+  expect(await db.query('TABLE audit ORDER BY who')).toEqual([{ who: 'early' }, { who: 'late' }])
 })

@@ -3,6 +3,7 @@
  *
  *     understand(path) → what the file is taken for        loadText(client, that, table) → rows
  */
+
 import { stat } from 'node:fs/promises'
 import { basename } from 'node:path'
 import pg from 'pg'
@@ -11,6 +12,7 @@ import { ConfigError } from '../../config/config.ts'
 import { copyIn } from '../copy-streams.ts'
 import { literal, nameOf, quoted, tableCalled } from '../formats.ts'
 import type { Progress } from '../progress.ts'
+import { underUsersPath } from '../users-path.ts'
 import { type Conventions, isNothing, momentOf, NULL_MARK, numberOf, truthOf } from './cells.ts'
 import { type FoundColumn, TableStudy } from './columns.ts'
 import { encodingOf, textOf } from './decode.ts'
@@ -284,11 +286,8 @@ export async function loadText(
   }
   progress.begin(name, (await stat(path)).size)
   try {
-    return await copyIn(
-      client,
-      `COPY ${table} (${target.map((each) => quoted(each.name)).join(', ')}) FROM STDIN`,
-      pieces(),
-    )
+    const copy = `COPY ${table} (${target.map((each) => quoted(each.name)).join(', ')}) FROM STDIN`
+    return await underUsersPath(client, () => copyIn(client, copy, pieces()))
   } catch (error) {
     const where = error instanceof pg.DatabaseError ? /, line (\d+)(?:, column ([^:]+))?/.exec(error.where ?? '') : null
     if (where === null) throw error
