@@ -203,7 +203,7 @@ export class Group {
     return role === 'leader' && !isTransferring && !isChangingMembers && members.outgoing.size === 0
   }
   /** How far each member's log is known to agree; only the leader knows. */
-  progress(): ReadonlyMap<NodeId, { readonly match: number; readonly isActive: boolean }> {
+  progress(): ReadonlyMap<NodeId, { readonly match: number; readonly isActive: boolean; readonly wasActive: boolean }> {
     return this.#raft.progress
   }
 

@@ -20,6 +20,8 @@ export class Progress {
   pendingSnapshot = 0
   /** Heard of since the leader last asked whether a majority is there. */
   isActive: boolean
+  /** The same for the period before. */
+  wasActive = false
   isLearner = false
   /** Nothing is sent before the member has answered anything. */
   isWaiting = false

@@ -719,7 +719,11 @@ export class Raft {
   #checkQuorum(): void {
     const votes = countVotes(this.members, (node) => node === this.id || this.progress.get(node)!.isActive)
     if (votes !== 'won' && !this.mayLeadAlone) this.#follow(this.term, undefined)
-    for (const node of this.#others) this.progress.get(node)!.isActive = false
+    for (const node of this.#others) {
+      const progress = this.progress.get(node)!
+      progress.wasActive = progress.isActive
+      progress.isActive = false
+    }
   }
 
   /** Whether more is committed than before. Entries of earlier terms are only committed by one of this term behind them. */

@@ -1,7 +1,9 @@
 /** Of two nodes, the one that takes over waits for the other from its first commit, whatever was being agreed just before. */
+
 import { expect, test } from 'vitest'
 import { Membership, type MembershipOptions } from '../../server/cluster/members/membership.ts'
 import { type Agreement, FIRST_AGREEMENT, readAgreement } from '../../server/cluster/members/policy.ts'
+import { Roster } from '../../server/cluster/members/roster.ts'
 
 /** Node 1 leads and has the only vote. As in Raft, a change takes a moment, and one that is proposed meanwhile is dropped. */
 function twoNodes(inStep: number[]) {
@@ -56,4 +58,15 @@ test('a policy is not taken for set while another is on its way', async () => {
   const { roster, membership } = twoNodes([2])
   await Promise.all([membership.agree({ replication: 'async' }), membership.agree({ replication: 'semi-sync' })])
   expect(roster.agreement.replication).toBe('semi-sync')
+})
+
+test.each([
+  [50, true],
+  [5000, false],
+  [undefined, false],
+])('as a period of Raft begins, a replica last heard %s ms ago can take over: %s', (silence, can) => {
+  const progress = new Map([[2, { match: 9, isActive: false, wasActive: true }]])
+  const roster = new Roster(1 as never, { silence: () => silence } as never)
+  roster.group = { progress: () => progress, lagBytes: () => 0 } as never
+  expect(roster.hasCaughtUp(2 as never)).toBe(can)
 })

@@ -6,9 +6,9 @@ import { test } from 'vitest'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 
-async function two() {
+async function two(...ofFirst: string[]) {
   const start = nodeStarter()
-  const first = await start('first', '--mode', 'primary', '--replication', 'async')
+  const first = await start('first', '--mode', 'primary', '--replication', 'async', ...ofFirst)
   await ask(first, 'create table t (n int)')
   return { start, first, second: await start('second', '--mode', 'replica', ...following(first)) }
 }
@@ -36,7 +36,7 @@ test('a replica follows on when it begins to listen for other machines', { timeo
 })
 
 test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {
-  const { first, second } = await two()
+  const { first, second } = await two('-c', 'alopex.cluster_timeout=10min')
   await first.kill()
   await until(() => ask(second, 'select alopex_promote(true)').then(() => true))
   await ask(await primaryOf([second]), 'create table ballast (filler text)')

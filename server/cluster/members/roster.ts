@@ -19,6 +19,8 @@ import { type Agreement, awaitedBy, readAgreement, replicasOf, runsAhead } from 
 
 /** Who was not heard of for so long counts as gone. */
 export const SILENCE_MS = 3000
+/** Between a replica's answers to two heartbeats, at most. */
+const ANSWER_MS = 500
 /** A replica that lacks no more is ready to vote. */
 const CAUGHT_UP_BYTES = 1 << 20
 
@@ -208,8 +210,10 @@ export class Roster {
   hasCaughtUp(node: NodeId): boolean {
     const progress = this.group.progress().get(node)
     // One that is still being copied counts as active for a while, and has said nothing.
-    const hasAnswered = progress?.isActive === true && progress.match > 0
-    return hasAnswered && this.group.lagBytes(node) < CAUGHT_UP_BYTES
+    if (progress === undefined || progress.match === 0) return false
+    // In each period it is inactive until it has answered a heartbeat.
+    const isHeard = (this.#mesh.silence(node) ?? Number.POSITIVE_INFINITY) < ANSWER_MS
+    return (progress.isActive || (progress.wasActive && isHeard)) && this.group.lagBytes(node) < CAUGHT_UP_BYTES
   }
 
   /** On the primary: it is there, and knows which ranges there are. */
