@@ -51,6 +51,14 @@ test('pg_terminate_backend with a timeout returns once the locks are free', asyn
   expect((await operator.client.query(ended, [pid])).rows).toEqual([{ ended: false, locked: true }])
 })
 
+test('pg_terminate_backend with a timeout ends every session that an aggregate counts', async () => {
+  const [operator, ...others] = await Promise.all([connect(), connect(), connect(), connect(), connect()])
+  for (const { client } of others) await client.query("set application_name = 'stuck'")
+  const ended = "select count(pg_terminate_backend(pid, 100000)) from pg_stat_activity where application_name = 'stuck'"
+  expect((await operator.client.query(ended)).rows).toEqual([{ count: '4' }])
+  for (const { errors } of others) await expect.poll(() => errors[0]).toMatchObject({ code: '57P01' })
+})
+
 test('monitoring sees the time of a reload, and the applications of other roles', async () => {
   const [{ client }, other] = [await connect(), await connect()]
   await other.client.query("set application_name = 'shop'; select pg_reload_conf(); create role onlooker")

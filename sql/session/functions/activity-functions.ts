@@ -226,7 +226,9 @@ function send(
 function terminate(session: Backend, pid: number, timeoutMs: number): boolean {
   if (timeoutMs < 0) throw sqlError('22003', '"timeout" must not be negative')
   const tell = () => send(session, 'terminate', pid, ['terminate superuser process', 'process is being terminated'])
-  if (timeoutMs === 0) return tell()
+  // A statement that began anew after the wait would miss the session that is gone, and give its answer for the next one.
+  const waitsInPlace = session.context.retry !== undefined && !session.mustAnswer
+  if (timeoutMs === 0 || !waitsInPlace) return tell()
   // This may begin the statement anew, which must not happen inside the wait.
   elsewhere(session)
   return session.suspend(() => tell() && untilGone(session, pid, timeoutMs), 'Timeout') as boolean
