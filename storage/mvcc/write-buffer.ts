@@ -33,6 +33,8 @@ const NONE = 0xffff_ffff
 const WRITES_LOOKED_AT = 16_384
 /** Searching for one key costs as much as walking over so many. */
 const SEARCH_COST = 32
+/** So many versions of a key are walked without looking for a shortcut. */
+const SHORT_CHAIN = 64
 /** Below this a loop copies faster than a call. */
 const COPY_LOOP_MAX = 48
 
@@ -118,6 +120,8 @@ export class WriteBuffer {
   /** Writes there were at the newest `markNow`, and how often writes before such a mark were undone. */
   #marked = 0
   #undone = 0
+  /** What `asOf` has found for entries with long histories, the youngest of which is of the write `newest`. */
+  #shortcuts: { readonly writes: number; newest: number; readonly ends: Map<number, number> } | undefined
   /** Result of the last #find, or the place of the last write: whoever goes through the keys in order finds the next one beside it. */
   #leaf = 0
   #slot = 0
@@ -541,11 +545,26 @@ export class WriteBuffer {
   /** What the key's entry was after so many writes; undefined when it was not written then. */
   asOf(entry: number, writes: number): number | undefined {
     let at = entry
-    for (let write = this.writeOf(at); write >= writes; write = this.writeOf(at)) {
+    for (let write = this.writeOf(at), steps = 0; write >= writes; write = this.writeOf(at)) {
+      if (++steps > SHORT_CHAIN) return this.#farBack(at, writes)
       at = this.#before[write]!
       if (at === NONE) return undefined
     }
     return at
+  }
+  /** A cursor may look at a counter again and again while its loop raises it: each walk ends where the last one began. */
+  #farBack(entry: number, writes: number): number | undefined {
+    if (this.#shortcuts?.writes !== writes) this.#shortcuts = { writes, newest: 0, ends: new Map() }
+    const shortcuts = this.#shortcuts
+    let at = entry
+    while (at !== NONE && this.writeOf(at) >= writes) {
+      const end = shortcuts.ends.get(at)
+      if (end !== undefined) shortcuts.ends.delete(at)
+      at = end ?? this.#before[this.writeOf(at)]!
+    }
+    shortcuts.ends.set(entry, at)
+    shortcuts.newest = Math.max(shortcuts.newest, this.writeOf(entry))
+    return at === NONE ? undefined : at
   }
 
   /** The first write of an entry's key after so many writes; the entry itself was made after them. */
@@ -591,6 +610,8 @@ export class WriteBuffer {
     }
     const isMuch = (this.#writes - writes) * SEARCH_COST > this.#count
     if (isMuch) this.#keepAsOf(writes)
+    // Addresses are given again.
+    if (this.#shortcuts !== undefined && this.#shortcuts.newest >= writes) this.#shortcuts = undefined
     while (this.#writes > writes) {
       const at = this.#journal[--this.#writes]!
       if (at === NONE) continue
@@ -665,7 +686,7 @@ export class WriteBuffer {
     rows.chunks.length = 1
     rows.unloaded = rows.top = 0
     rows.end = UNIT_BYTES
-    this.#short = this.#top = undefined
+    this.#short = this.#top = this.#shortcuts = undefined
     this.#count = 0
     this.#writes = 0
     this.#marked = 0

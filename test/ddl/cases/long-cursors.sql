@@ -86,3 +86,21 @@ begin
   return taken;
 end $$;
 select take() from generate_series(1, 4);
+
+-- Counters that the loop's query looks up while the loop raises them, with rollbacks in between.
+create function counted() returns bigint language plpgsql as $$
+declare r record; total bigint := 0;
+begin
+  update u set n = 1000 where id = 0;
+  for r in select id, (select n from u where u.id = t.id % 2) from t order by id loop
+    total := total + r.n;
+    exit when r.id > 1500;
+    begin
+      update u set n = n + 1 where id < 2;
+      if r.id % 7 = 0 then raise 'take it back'; end if;
+    exception when raise_exception then
+    end;
+  end loop;
+  return total;
+end $$;
+select counted(), counted();
