@@ -216,7 +216,7 @@ export function* runSqlFunction(
     }
     const fitted = fittedTo(session, prepared, args)
     const takesOne = isLast && !row.returnsSet && result.kind !== 'void'
-    const steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted) : fitted, args)
+    const steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted, args) : fitted, args)
     const next = () => steps.next()
     // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
     const { query } = prepared

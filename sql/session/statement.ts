@@ -427,9 +427,27 @@ export function planQuery(
     reader: host.catalog.hasRowSecurity ? readerOf(host) : undefined,
     unpopulated: unpopulatedOf(host.catalog, b.relationsUsed),
   }
-  const fitting = b.parameters.length > 0 && !searchesVectors(host.catalog, prepared) && Fitting.of(planned)
-  if (fitting) fittings.set(prepared, { fitting, allowed, recent: new RecentFits() })
+  return fittable(host, prepared, allowed)
+}
+
+function fittable(host: StatementHost, prepared: PreparedQuery, allowed: Query, rowsWanted?: number): PreparedQuery {
+  const fitting =
+    prepared.parameterTypes.length > 0 && !searchesVectors(host.catalog, prepared) && Fitting.of(prepared.planned)
+  if (fitting) fittings.set(prepared, { fitting, allowed, rowsWanted, recent: new RecentFits() })
   return prepared
+}
+
+/** With the plan of a query that has more columns, or of which fewer rows are wanted. It holds the same locks. */
+export function replanned(
+  host: StatementHost,
+  { again: _, ...prepared }: PreparedQuery,
+  query: Query,
+  rowsWanted?: number,
+): PreparedQuery {
+  const allowed = forPlanner(host, bindContext(host, '', [], true), query, prepared.callsRoutine)
+  const planned = { ...planOnly(host, allowed, { rowsWanted }), locks: prepared.planned.locks }
+  const operator = compilePlan(planned.plan, compileEnv(host.catalog, 'often'))
+  return fittable(host, { ...prepared, planned, operator, point: undefined }, allowed, rowsWanted)
 }
 
 /** Once all is bound. Throws 42P18. */
@@ -479,7 +497,12 @@ export const locksOf = (
 /** Not a field: a copy with another plan must not have it. */
 const fittings = new WeakMap<
   PreparedQuery,
-  { readonly fitting: Fitting; readonly allowed: Query; readonly recent: RecentFits<PreparedQuery> }
+  {
+    readonly fitting: Fitting
+    readonly allowed: Query
+    readonly rowsWanted: number | undefined
+    readonly recent: RecentFits<PreparedQuery>
+  }
 >()
 
 /** The query as it is best run with these values, and with no others (fitted-plans.ts). It holds the same locks. */
@@ -488,12 +511,12 @@ export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: r
   if (query !== undefined) return withPlan(host, prepared, planOnly(host, query))
   const known = prepared.point === undefined && values.length > 0 ? fittings.get(prepared) : undefined
   if (known === undefined || prepared.catalogVersion !== host.catalog.version) return prepared
-  const { fitting, allowed, recent } = known
+  const { fitting, allowed, rowsWanted, recent } = known
   const mode = () => host.settings.get('plan_cache_mode')
   const mayShare = () => mode() === 'auto' && !seesKeysTwice(host)
   const kept = recent.find(values)
   if (kept !== undefined && mayShare()) return kept
-  const plan = (assumed: Assumed) => planOnly(host, allowed, { peek: values, assumed })
+  const plan = (assumed: Assumed) => planOnly(host, allowed, { peek: values, assumed, rowsWanted })
   const all = () => Array.from(values, (value) => value ?? null)
   const own = fitting.planFor(values, mode, () => plan(all()))
   if (own === undefined) return prepared
@@ -553,7 +576,7 @@ interface Foreseen {
   /** It runs with no others. */
   readonly assumed?: Assumed
   readonly folded?: FoldNotes
-  readonly rowsWanted?: number
+  readonly rowsWanted?: number | undefined
 }
 
 export function planOnly(

@@ -69,6 +69,13 @@ describe('a long sorted query', () => {
     expect(await rowsRead(statement)).toBeGreaterThanOrEqual(5000)
   })
 
+  test('is planned for the values of its variables', async () => {
+    const opened = `do $$ declare c refcursor; since int := 19990; begin
+      open c for select * from jobs where due > since order by id; move forward all in c; end $$`
+    await db.ask("insert into jobs select n, n, 'new' from generate_series(6000, 20000) n; analyze jobs")
+    expect(await rowsRead(opened)).toBe(10)
+  })
+
   test('does not show what others commit and vacuum between its rows', async () => {
     await db.ask(`begin; declare c cursor for ${SORTED}; fetch c`)
     await db.ask("update jobs set due = -due, note = 'new'; delete from jobs where id % 2 = 0", 'writer')

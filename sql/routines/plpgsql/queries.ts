@@ -259,7 +259,7 @@ export function* queryRows<F extends Asking>(
     if (prepared.catalogVersion === catalogVersion) break
   }
   prepared = fittedTo(session, prepared, parameters)
-  if (mayStop) prepared = forFirstRows(session, prepared)
+  if (mayStop) prepared = forFirstRows(session, prepared, parameters)
   const { writes, command, outerSlots } = prepared.planned
   if (prepared.unpopulated !== undefined)
     throw sqlError('55000', `materialized view "${prepared.unpopulated}" has not been populated`, {

@@ -5,21 +5,13 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
-import { compileEnv, compilePlan } from '../../executor/executor.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
 import { asksSession, everyPart, runsElsewhere } from '../../planner/exchange/portable.ts'
 import { subplansOf } from '../../planner/explain/explain.ts'
-import {
-  bindContext,
-  callsOne,
-  fittedTo,
-  forPlanner,
-  type PreparedQuery,
-  planOnly,
-  type StatementHost,
-} from '../statement.ts'
+import type { Value } from '../../types/value.ts'
+import { callsOne, fittedTo, type PreparedQuery, replanned, type StatementHost } from '../statement.ts'
 
 const belowPlans = new WeakMap<Plan, readonly Plan[]>()
 function below(plan: Plan): readonly Plan[] {
@@ -135,26 +127,24 @@ const isSteady = (plan: Plan, catalog: Catalog): boolean =>
   !hasEffectsInSubquery(plan, catalog) &&
   everyPart(plan, (part) => !('op' in part && /user|role|schema/.test(String(part.op))))
 
-const earlyPlans = new WeakMap<Query, ReturnType<typeof planEarly>>()
+const earlyPlans = new WeakMap<Query, PreparedQuery>()
 
 /** With an index's order in place of a long sort. `query`: what `prepared` is the plan of. */
-export function forFirstRows(host: StatementHost, prepared: PreparedQuery, query = prepared.query): PreparedQuery {
-  const { startupCost, totalCost } = prepared.planned.plan.estimate
+export function forFirstRows(
+  host: StatementHost,
+  prepared: PreparedQuery,
+  values: readonly Value[],
+  query = prepared.query,
+): PreparedQuery {
+  const { startupCost, totalCost, rows } = prepared.planned.plan.estimate
   if (startupCost < LONG_COST || query.orderBy.length === 0 || query.limit !== undefined) return prepared
   const volatile = { has: (fn: number) => host.catalog.function(fn as Oid)?.volatility === 'v' }
   if (!isLongAndPlain(prepared) || callsOne(prepared.planned.plan, volatile)) return prepared
   if (prepared.catalogVersion !== host.catalog.version || host.settings.number('cursor_tuple_fraction') >= 1)
     return prepared
-  if (!earlyPlans.has(query)) earlyPlans.set(query, planEarly(host, prepared, query))
-  const early = earlyPlans.get(query)!
-  const { plan } = early.planned
-  const isBetter = plan.estimate.startupCost < startupCost / 2 && plan.estimate.totalCost <= totalCost * DETOUR_MAX
-  return isBetter && readsOnlyRows(plan) ? fittedTo(host, { ...prepared, ...early }, []) : prepared
-}
-
-function planEarly(host: StatementHost, { planned: whole }: PreparedQuery, query: Query) {
-  const allowed = forPlanner(host, bindContext(host, '', [], true), query, false)
-  const rowsWanted = Math.ceil(whole.plan.estimate.rows * FIRST_SHARE)
-  const planned = { ...planOnly(host, allowed, { rowsWanted }), locks: whole.locks }
-  return { planned, operator: compilePlan(planned.plan, compileEnv(host.catalog, 'often')) }
+  if (!earlyPlans.has(query)) earlyPlans.set(query, replanned(host, prepared, query, Math.ceil(rows * FIRST_SHARE)))
+  const { planned, operator } = fittedTo(host, earlyPlans.get(query)!, values)
+  const { estimate } = planned.plan
+  const isBetter = estimate.startupCost < startupCost / 2 && estimate.totalCost <= totalCost * DETOUR_MAX
+  return isBetter && readsOnlyRows(planned.plan) ? { ...prepared, planned, operator } : prepared
 }

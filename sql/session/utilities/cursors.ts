@@ -15,28 +15,18 @@
 import type { DeclareCursorStmt, FetchDirection, FetchStmt } from '@pgsql/types'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { hasEffects, modifies } from '../../executor/effects.ts'
-import { compileEnv, compilePlan } from '../../executor/executor.ts'
 import { rowsAtOnce } from '../../executor/memory/memory.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
-import type { Row } from '../../types/value.ts'
+import type { Row, Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import { requireBlock } from '../control.ts'
 import { withRowKeys } from '../current-row.ts'
 import { type CursorState, commandTag, type KeyColumn, newPortal, type Portal } from '../portal.ts'
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
-import {
-  bindContext,
-  callsInPlace,
-  fittedTo,
-  forPlanner,
-  type PreparedQuery,
-  planOnly,
-  refuseGiven,
-  type Statement,
-} from '../statement.ts'
+import { callsInPlace, fittedTo, type PreparedQuery, refuseGiven, replanned, type Statement } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
 import { define, type UtilityCall } from '../utility.ts'
 import { forFirstRows, mayBeReadLater, readsTransitions, runsOnDemand, scans, scrollsUnasked } from './cursor-plans.ts'
@@ -155,11 +145,12 @@ function declare(
     throw sqlError('0A000', 'DECLARE CURSOR must not contain data-modifying statements in WITH')
   const { prepared: whole, keys } = writes
     ? { prepared: inner.prepared, keys: [] }
-    : keyed(session, inner.prepared, (moved) => {
+    : keyed(session, inner.prepared, parameters, (moved) => {
         cursor.keys = moved
       })
+  const withKeys = keyedPlans.get(whole.query)
   const mayStop = isReadLater(session, node, whole)
-  const prepared = mayStop ? forFirstRows(session, whole, keyedPlans.get(whole.query)?.query) : whole
+  const prepared = mayStop ? forFirstRows(session, whole, parameters, withKeys?.query) : whole
   const { plan } = prepared.planned
   const strength = prepared.query.rowLocks[0]?.strength
   if (strength !== undefined) {
@@ -176,7 +167,9 @@ function declare(
   const cursor: CursorState = {
     ...newCursor(statement, nextSequence(session)),
     hold,
-    scroll: has('scroll') || (!has('noScroll') && strength === undefined && scrollsUnasked(whole.planned.plan)),
+    scroll:
+      has('scroll') ||
+      (!has('noScroll') && strength === undefined && scrollsUnasked((withKeys?.prepared ?? whole).planned.plan)),
     binary: has('binary'),
     keys,
   }
@@ -255,19 +248,19 @@ const isOfData = (error: unknown): error is SqlError => error instanceof SqlErro
 function keyed(
   session: Backend,
   prepared: PreparedQuery,
+  parameters: readonly Value[],
   moved: (keys: readonly KeyColumn[]) => void,
 ): { readonly prepared: PreparedQuery; readonly keys: readonly KeyColumn[] } {
   if (!keyedPlans.has(prepared.query)) keyedPlans.set(prepared.query, planWithKeys(session, prepared))
   const found = keyedPlans.get(prepared.query)
   if (found === undefined) return { prepared, keys: [] }
-  const { planned, operator } = found
+  const { planned, operator } = fittedTo(session, found.prepared, parameters)
   const again = () => {
-    const next = keyed(session, prepared.again!(), moved)
+    const next = keyed(session, prepared.again!(), parameters, moved)
     moved(next.keys)
     return next.prepared
   }
-  const own = { ...prepared, planned, operator, point: undefined, again }
-  return { prepared: fittedTo(session, own, []), keys: found.keys }
+  return { prepared: { ...prepared, planned, operator, point: undefined, again }, keys: found.keys }
 }
 
 /** For a query that a function opens again and again. */
@@ -275,10 +268,7 @@ const keyedPlans = new WeakMap<PreparedQuery['query'], ReturnType<typeof planWit
 
 function planWithKeys(session: Backend, prepared: PreparedQuery) {
   const found = withRowKeys(prepared.query, session.catalog)
-  if (found === undefined) return undefined
-  const allowed = forPlanner(session, bindContext(session, '', [], true), found.query, prepared.callsRoutine)
-  const planned = { ...planOnly(session, allowed), locks: prepared.planned.locks }
-  return { planned, operator: compilePlan(planned.plan, compileEnv(session.catalog, 'often')), ...found }
+  return found && { ...found, prepared: replanned(session, prepared, found.query) }
 }
 
 const LOCK_CLAUSES = {

@@ -120,7 +120,7 @@ function planned(
     const whole = planned(session, node.DeclareCursorStmt.query!, statement, call, isRun)
     return whole === undefined || !isReadLater(session, node.DeclareCursorStmt, whole.prepared)
       ? whole
-      : { ...whole, prepared: forFirstRows(session, whole.prepared) }
+      : { ...whole, prepared: forFirstRows(session, whole.prepared, whole.parameters) }
   }
   if ('CreateTableAsStmt' in node) {
     const query = node.CreateTableAsStmt.query!
