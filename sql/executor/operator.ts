@@ -93,6 +93,8 @@ export interface Execution {
   readonly currentOf?: (cursor: string, table: Oid) => Key | undefined
   /** Throws 40001 when the snapshot is too old for where the table's rows lie in that catalog. */
   readonly refuseMoved?: (catalog: Catalog, table: Oid) => void
+  /** As `Transaction.moved`. */
+  readonly moved?: ReadonlyMap<number, number> | undefined
   /** Where constraint checks go that wait for the end of the transaction. */
   readonly deferred: DeferredChecks
   /** The graphs of vector indexes, and what the session sets about their searches. */

@@ -556,6 +556,7 @@ export class Runner implements Runs {
       counters: this.#session.tracked,
       changes: this.#session.changes,
       refuseMoved: session.transaction.refuseMoved,
+      moved: session.transaction.moved,
     }
   }
 

@@ -158,21 +158,23 @@ export class Transaction {
       this.#earlier = outer
     }
   }
-  /** Before a table is read: see young-indexes.ts. */
-  /** `catalog`: the one that a statement runs with. The rows stay for it where that has them, whatever is committed meanwhile. */
+  /**
+   * Before a table is read: see young-indexes.ts. `catalog`: the one that a statement runs with. The rows stay for it where that has
+   * them, whatever is committed meanwhile.
+   */
   readonly refuseMoved = (catalog: Catalog, table: Oid): void => {
     const { kv, young } = this.#host
-    if (this.#moved !== undefined && this.readsAsCaller) this.#refuseOwnMove(catalog.relation(table))
+    if (this.moved !== undefined && this.readsAsCaller) this.#refuseOwnMove(catalog.relation(table))
     const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
     if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot)
   }
   /** By their storage, the tables whose rows it has moved itself, and how far it had written then. */
-  #moved: Map<number, number> | undefined
+  moved: Map<number, number> | undefined
   noteMoved(storageId: number): void {
-    ;(this.#moved ??= new Map()).set(storageId, this.ensure().written)
+    ;(this.moved ??= new Map()).set(storageId, this.ensure().written)
   }
   #refuseOwnMove(table: RelationRow | undefined): void {
-    if (table === undefined || (this.#moved!.get(table.storageId) ?? 0) <= (this.txn?.hiddenFrom ?? Infinity)) return
+    if (table === undefined || (this.moved!.get(table.storageId) ?? 0) <= (this.txn?.hiddenFrom ?? Infinity)) return
     throw sqlError('55006', `cannot read "${table.name}" as it was when the query began`, {
       detail: 'This transaction has written its rows anew since.',
     })
@@ -374,7 +376,7 @@ export class Transaction {
   #finish(committed: boolean, hasWritten = false): void {
     const editor = this.#editor
     this.txn = this.committing = undefined
-    this.#editor = this.kept = this.#moved = undefined
+    this.#editor = this.kept = this.moved = undefined
     if (editor !== undefined) this.#atSnapshot.forget()
     this.#missedAt = undefined
     if (this.#levels.length > 0) this.#levels = []

@@ -351,6 +351,12 @@ export class TableRun {
     this.#asksViews = by !== undefined
   }
 
+  /** By this transaction. Not by DDL that only moved it, where PostgreSQL leaves it alone: no check was waiting then. */
+  #hasChanged(key: Key): boolean {
+    const moved = this.#x.moved?.get(this.writer.table.storageId)
+    return moved === undefined ? this.#txn.hasWritten(key) : this.#txn.hasWrittenSince(key, moved)
+  }
+
   /** Whether the row belongs to this partition. */
   fits(row: Row): boolean {
     return this.#bound?.(row) !== false
@@ -587,7 +593,7 @@ export class TableRun {
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
       if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
       if (isNewest) this.#refuseNewLabels(old, row)
-      this.#isOwn = this.writer.foreignKeys.length > 0 && this.#txn.hasWritten(key)
+      this.#isOwn = this.writer.foreignKeys.length > 0 && this.#hasChanged(key)
       const newKey = primary !== undefined && this.#changes(primary.attributes, old, row) ? this.#primaryKey!(row) : key
       if (newKey !== key) {
         const other = this.#claimKey(row, newKey)
