@@ -124,7 +124,11 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#log = log
     this.#onClose = onClose
     this.sink = new WireSink(wire.output, this)
-    this.idleSink = new IdleSink(this.sink, wire.output, (error) => this.terminate(error))
+    this.idleSink = new IdleSink(this.sink, wire.output, (error) => {
+      // A client that does not read will hardly get as far as the error.
+      if (this.#state === 'open') log.fatal({ process: this.#session?.pid }, error.message)
+      this.terminate(error)
+    })
   }
 
   get session(): Session | undefined {

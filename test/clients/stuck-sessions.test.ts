@@ -27,7 +27,12 @@ test('a listener that stays in a transaction is ended before the heap is full', 
   const [sender, stuck] = [await connect(), await connect()]
   await stuck.client.query('listen news')
   await stuck.client.query('begin')
-  for (let round = 0; round < 30; round++) await sender.client.query(THOUSAND)
+  const usages: number[] = []
+  for (let round = 0; round < 30; round++) {
+    await sender.client.query(THOUSAND)
+    usages.push((await sender.client.query('select pg_notification_queue_usage() as share')).rows[0].share)
+  }
+  expect(usages.some((share) => share > 0.5 && share < 1)).toBe(true)
   await expect.poll(() => stuck.errors[0]).toMatchObject({ code: '54000', severity: 'FATAL' })
 })
 

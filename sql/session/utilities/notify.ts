@@ -148,7 +148,8 @@ const waiting = new WeakMap<Backend, Backlog>()
 
 /** With the objects that hold it. */
 const weightOf = ({ channel, payload }: Notification): number => 100 + bytesOf(channel) + bytesOf(payload)
-let backlogMax: number | undefined
+let room: number | undefined
+const backlogMax = (): number => (room ??= heapBytesMax() / 4)
 
 export function deliver(backend: Backend, notification: Notification): void {
   const known = waiting.get(backend)
@@ -161,21 +162,17 @@ export function deliver(backend: Backend, notification: Notification): void {
       waiting.delete(backend)
       for (const each of backlog.notifications) sink?.notification(each.pid, each.channel, each.payload)
     })
-  } else if (notification.pid !== backend.pid && backlog.bytes > (backlogMax ??= heapBytesMax() / 4)) {
+  } else if (notification.pid !== backend.pid && backlog.bytes > backlogMax()) {
     backlog.notifications = []
     backend.terminateWith(tooFarBehind())
   }
 }
 
-/** The room that PostgreSQL has for notifications that not everybody has heard. */
-const QUEUE_BYTES = 8 * 2 ** 30
-
-/** The share of it that the listener who is furthest behind would fill. */
+/** How near the listener who is furthest behind is to being ended. */
 export function queueUsage({ server }: Backend): number {
   let most = 0
-  for (const backend of server.backends.values())
-    most = Math.max(most, waiting.get(backend)?.notifications.reduce((bytes, each) => bytes + sizeOf(each), 0) ?? 0)
-  return most / QUEUE_BYTES
+  for (const backend of server.backends.values()) most = Math.max(most, waiting.get(backend)?.bytes ?? 0)
+  return most === 0 ? 0 : Math.min(1, most / backlogMax())
 }
 
 const bytesOf = (text: string): number => Buffer.byteLength(text)
