@@ -11,7 +11,7 @@ import {
   DROPPED,
   GONE,
   type History,
-  KEYED,
+  isKeyMark,
   NO_HISTORY,
   nameOf,
   originOf,
@@ -66,6 +66,8 @@ export interface Note {
   /** Those that an update has changed. */
   readonly columns?: readonly string[]
   readonly values?: Values
+  /** Of the delete and the insert that a changed key makes: the other one's. */
+  readonly otherKey?: string
   /** Of a check. */
   readonly alteration?: Alteration
 }
@@ -466,5 +468,5 @@ export function shrinkDeleted(copy: Copy, bytes: number, author: Author): Copy {
 /** The copy once the table has its target. */
 export const shownIn = ({ history }: Copy, rules: Rules): Copy => ({
   history,
-  shown: history.writes.filter(({ column }) => column === ROW || rules.has(column) || column.startsWith(KEYED)),
+  shown: history.writes.filter(({ column }) => column === ROW || rules.has(column) || isKeyMark(column)),
 })

@@ -14,10 +14,12 @@ import { mergeCounts } from '../crdt/vector-clock.ts'
 export const ROW = ''
 export const THERE = 'there'
 export const GONE = 'gone'
-/** How the columns of marks begin (copy.ts, key-order.ts). A mark's value is NULL, so earlier releases just pass it on. */
+/** How the columns of marks begin (copy.ts, key-order.ts, key-changes.ts). A mark's value is NULL, so earlier releases just pass it on. */
 export const DROPPED = '........dropped.'
 export const KEYED = '........key.'
-export const isMark = (column: string): boolean => column.startsWith(DROPPED) || column.startsWith(KEYED)
+export const REKEYED = '........rekeyed.'
+export const isKeyMark = (column: string): boolean => column.startsWith(KEYED) || column.startsWith(REKEYED)
+export const isMark = (column: string): boolean => column.startsWith(DROPPED) || isKeyMark(column)
 
 export interface Write {
   readonly column: string

@@ -5,7 +5,7 @@
  *
  * Both speak the highest version that both list. Fields that are not known are ignored.
  */
-import { byName, GONE, type History, ROW, THERE, type Write } from './history.ts'
+import { byName, GONE, type History, REKEYED, ROW, THERE, type Write } from './history.ts'
 import type { Columns } from './names.ts'
 import { isDecimal } from './values.ts'
 
@@ -172,6 +172,7 @@ export function readHistory(json: unknown): History {
 
 function fits(column: string, kind: unknown, value: string | null): boolean {
   if (column === ROW) return kind === 'value' && (value === THERE || value === GONE)
+  if (column.startsWith(REKEYED)) return kind === 'value' && value === null && isKey(column.slice(column.indexOf('[')))
   if (kind === 'count' || kind === 'reset') return isDecimal(value)
   return kind === 'item' ? isText(value) : kind === 'value' && (value === null || isText(value))
 }

@@ -8,6 +8,8 @@ export interface RowName {
 }
 
 export interface StoredCopy {
+  readonly sequence: number
+  readonly bytes: number
   readonly history: string
   readonly shown: string | null
 }
@@ -18,8 +20,6 @@ export interface StoredNote {
   readonly at: number
 }
 interface NewCopy extends RowName, StoredCopy {
-  readonly sequence: number
-  readonly bytes: number
   readonly source: string | null
 }
 
@@ -44,10 +44,16 @@ export async function overRows<R>(
 }
 
 export const readCopies = (step: Step, names: readonly RowName[]) =>
-  overRows<StoredCopy>(step, `SELECT key, history, shown FROM alopex_sync.rows WHERE ${OF_ROWS}`, names)
+  overRows<StoredCopy>(
+    step,
+    `SELECT key, sequence::float8, bytes, history, shown FROM alopex_sync.rows WHERE ${OF_ROWS}`,
+    names,
+  )
 
-/** A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts). */
+/** A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts); an insert's or a delete's, of a changed key. */
 export function noteOf({ operation, columns, found, at }: StoredNote): Note {
+  if ((operation === 'insert' || operation === 'delete') && columns !== null)
+    return { operation, at, otherKey: columns[0]! }
   if (operation !== 'check' || columns === null)
     return { operation, at, columns: columns ?? [], ...(found !== null && { values: new Map(Object.entries(found)) }) }
   const [kind, column, detail, value = null] = columns as [Alteration['kind'], string, string, (string | null)?]

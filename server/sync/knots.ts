@@ -17,7 +17,7 @@ const KNOTTED = ['23505', '23503', '23P01']
 
 /** Of rows that could not be applied one by one. */
 export async function untie(step: Step, rows: readonly SyncedRow[], waiters: Waiters): Promise<void> {
-  let knot = rows.filter((row) => KNOTTED.includes(row.problem?.code ?? '') && keepsReferenced(row))
+  let knot = withHeirs(rows.filter((row) => KNOTTED.includes(row.problem?.code ?? '') && keepsReferenced(row)))
   while (knot.length > 1) {
     const failed = new Set<SyncedRow>()
     const stored = await step.attempt(() => applyTogether(step, knot, failed))
@@ -26,9 +26,13 @@ export async function untie(step: Step, rows: readonly SyncedRow[], waiters: Wai
       return
     }
     for (const row of failed) for (const waiter of waiters.get(row) ?? []) failed.add(waiter)
-    knot = failed.size === 0 ? [] : knot.filter((row) => !failed.has(row))
+    knot = failed.size === 0 ? [] : withHeirs(knot.filter((row) => !failed.has(row)))
   }
 }
+
+/** A row whose key was changed goes only if its new one comes. */
+const withHeirs = (rows: readonly SyncedRow[]): SyncedRow[] =>
+  rows.filter(({ table, heir }) => heir === undefined || rows.some((row) => row.table === table && row.key === heir))
 
 /** Nothing would check the rows that refer to a value which is changed this way. */
 const keepsReferenced = ({ table, current, wanted }: SyncedRow): boolean =>

@@ -12,7 +12,8 @@ import {
 } from '../../replication/sync/delivery.ts'
 import { DROPPED } from '../../replication/sync/history.ts'
 import { BATCH_ROWS_MAX, type Level, type Message } from '../../replication/sync/message.ts'
-import { idOf, OF_ROWS, overRows, type RowName, readCopies } from './books.ts'
+import { OF_ROWS, overRows, type RowName } from './books.ts'
+import { withOtherKeys } from './key-changes.ts'
 import type { Step } from './ledger.ts'
 import { columnsOf, isRenaming } from './names.ts'
 import type { Peer } from './options.ts'
@@ -60,20 +61,27 @@ export function forget(step: Step, id: string): Promise<boolean> {
 
 export async function prepareBatch(step: Step, remote: Remote): Promise<Sending> {
   const { now, policy } = step
+  let { batchSize } = policy
   for (let link = await linkTo(step, remote); link !== undefined && maySend(link, now, policy); ) {
     const candidates = await candidatesAfter(step, link.acknowledged)
     if (candidates.length === 0 || (remote.pairsColumns && (await isRenaming(step)))) break
     const isRetry = isInFlight(link)
-    const next = nextBatch(link, candidates, remote.writer, now, policy)
+    const next = nextBatch(link, candidates, remote.writer, now, { ...policy, batchSize })
+    const outgoing = await withOtherKeys(step, next.rows, link.acknowledged)
+    if (outgoing === undefined) break
+    if (!outgoing.isWhole && next.rows.length > 1) {
+      batchSize = next.rows.length >> 1
+      continue
+    }
     link = next.link
     await saveLink(step, remote, link)
     if (next.rows.length === 0) continue
     if (isRetry) step.retries += next.rows.length
-    const copies = await readCopies(step, next.rows)
-    const rows = next.rows.map(({ table, key }) => {
-      const { history } = copies.get(idOf({ table, key }))![0]!
-      return { table, key, history: JSON.parse(history) as unknown }
-    })
+    const rows = outgoing.rows.map(({ table, key, history }) => ({
+      table,
+      key,
+      history: JSON.parse(history) as unknown,
+    }))
     const batch = { type: 'batch', upTo: link.sent, isLast: link.sent === step.sequence, rows } as const
     return { batch: remote.pairsColumns ? { ...batch, columns: await columnsOf(step, rows) } : batch, isRetry }
   }

@@ -2,10 +2,13 @@
  * The occasions on which rows are brought up to date (row.ts): entries of the outbox, decisions, a peer's batch, and retries of what
  * could not be applied. A step takes a bounded number of rows, so that the program's own writes never wait for long.
  */
+
 import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
+import { isRekeyed } from '../../replication/sync/key-changes.ts'
 import { Entries, idOf, OF_ROWS, overRows, type RowName } from './books.ts'
 import { inOrder, waitersAmong } from './chains.ts'
+import { applyRow } from './key-changes.ts'
 import { untie } from './knots.ts'
 import { hasSchema, type Ledger, type Step } from './ledger.ts'
 import { SyncError } from './result.ts'
@@ -92,7 +95,7 @@ async function settleAll<N extends RowName>(
 /** Within `hopefully`, of rows that were just loaded. */
 async function settleTogether(step: Step, rows: readonly SyncedRow[]): Promise<void> {
   const [first] = await step.sql.query<{ id: string }>("SELECT nextval('alopex_sync.outbox_id_seq') AS id")
-  for (const row of rows) await row.apply()
+  for (const row of rows) await applyRow(step, row)
   await step.sql.execute(OWN_PATH)
   // Of entries that came after it, the snapshot shows only this step's own.
   const later = "SELECT FROM alopex_sync.outbox WHERE stage = 'new' AND id > $1 LIMIT 1"
@@ -106,7 +109,7 @@ async function settleTogether(step: Step, rows: readonly SyncedRow[]): Promise<v
 async function settle(step: Step, name: RowName, change?: (row: SyncedRow) => void): Promise<void> {
   const row = await SyncedRow.load(step, name)
   change?.(row)
-  await row.apply()
+  await applyRow(step, row)
   await row.save()
 }
 
@@ -139,12 +142,21 @@ async function carryOutDecisions(step: Step): Promise<void> {
 }
 
 /** They are stored with the step, applied or not. `source`: the sender's writer. */
-export function receiveRows(
+export async function receiveRows(
   step: Step,
   rows: readonly (RowName & { readonly history: History })[],
   source: string,
 ): Promise<void> {
-  return settleAll(step, rows, (row, { history }) => row.merge(history, source))
+  const tables = await step.tables()
+  // Both halves of a changed key are known before either is applied.
+  for (const each of rows.filter(
+    ({ table, history }) => tables.get(table)?.hasLocalParts === true && isRekeyed(history),
+  )) {
+    const row = await SyncedRow.load(step, each)
+    row.merge(each.history, source)
+    await row.save()
+  }
+  await settleAll(step, rows, (row, { history }) => row.merge(history, source))
 }
 
 /** Those whose time has come. Gives how many, without those that only waited for the program. */
@@ -259,7 +271,7 @@ async function tryEach(step: Step, names: readonly RowName[], isCounted: boolean
   const stuck = new Map<SyncedRow, RowName>()
   for (const name of names) {
     const row = await SyncedRow.load(step, name)
-    await row.apply()
+    await applyRow(step, row)
     await row.save(isCounted)
     // Not when a row comes in: the delete of its twin may be on the way.
     const joined = row.problem?.code === '23505' && (await joinTwins(step, name))

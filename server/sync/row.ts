@@ -5,6 +5,7 @@
  *
  * The merged history is always saved and passed on. Where the table cannot take it, the row is listed as unapplied, with the reason.
  */
+
 import { createHash } from 'node:crypto'
 import { conflictsOf, decide } from '../../replication/sync/conflicts.ts'
 import {
@@ -18,6 +19,7 @@ import {
 } from '../../replication/sync/copy.ts'
 import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
+import { withKeyChanges } from '../../replication/sync/key-changes.ts'
 import { hasOtherKeyOrder, withKeyOrder } from '../../replication/sync/key-order.ts'
 import { printHistory, readHistory } from '../../replication/sync/message.ts'
 import { joinCopies } from '../../replication/sync/spellings.ts'
@@ -52,6 +54,10 @@ export class SyncedRow {
   current: Values | undefined
   /** Why the table does not show all of the history. */
   problem: SyncError | undefined
+  /** Of a new row: what the table has under its former key. */
+  inherited: Values | undefined
+  /** Of a deleted row: its new key, without whose row it may not go. */
+  heir: string | undefined
   readonly #step: Step
   readonly #name: readonly [string, string]
   readonly #author: Author
@@ -122,7 +128,12 @@ export class SyncedRow {
     this.#isRead = true
     this.current = current
     const recorded = record(this.#copy, this.#notes, current, table.rules, this.#author)
-    this.#copy = withKeyOrder(recorded, this.#copy, table.key, this.#author)
+    const ordered = withKeyOrder(recorded, this.#copy, table.key, this.#author)
+    this.#copy = withKeyChanges(ordered, this.#notes, this.#author)
+  }
+
+  get history(): History {
+    return this.#copy.history
   }
 
   merge(history: History, source: string): void {
@@ -142,10 +153,11 @@ export class SyncedRow {
   /** With the columns that stay here; undefined: no row. */
   get wanted(): Values | undefined {
     const { values } = targetOf(this.#copy, this.table!.rules)
-    return values && new Map([...(this.current ?? []), ...values])
+    return values && new Map([...(this.current ?? this.inherited ?? []), ...values])
   }
 
-  async apply(): Promise<void> {
+  /** `formerKey`: of the row whose values it has inherited, which becomes this one. */
+  async apply(formerKey?: string): Promise<void> {
     const { table, key, current } = this
     if (table === undefined) {
       const { history, shown } = this.#copy
@@ -173,11 +185,14 @@ export class SyncedRow {
       )
       return
     }
-    const changes = new Map([...(values ?? [])].filter(([column, value]) => current?.get(column) !== value))
+    const held = formerKey === undefined ? current : this.inherited
+    const changes = new Map([...(values ?? [])].filter(([column, value]) => held?.get(column) !== value))
     if (changes.size === 0 && (values === undefined) === (current === undefined)) return this.applied(current)
     const stored = await this.#step.attempt(async () => {
-      if (current === undefined) return this.checked(await table.insert(key, changes))
-      await table.lock(key)
+      if (held === undefined)
+        return this.checked(await table.insert(key, new Map([...(this.inherited ?? []), ...changes])))
+      await table.lock(formerKey ?? key)
+      if (formerKey !== undefined) return this.checked(await table.rekey(formerKey, key, changes))
       if (values !== undefined) return this.checked(await table.update(key, changes))
       await table.delete(key)
       return undefined

@@ -49,6 +49,17 @@ const SPELLING = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (
       WHERE attrelid = (SELECT typrelid FROM pg_type WHERE oid = type) AND attnum > 0 AND NOT attisdropped)) AS word
   WHERE type >= ${FIRST_USER_OID}) END`
 
+/** The foreign key `f` is of a table that does not sync. */
+const IS_UNSYNCED = `NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = f.conrelid AND tgname = '${SYNC_TRIGGER}')`
+const nameIn = (table: string, number: string): string =>
+  `(SELECT attname FROM pg_attribute WHERE attrelid = ${table} AND attnum = ${number})`
+/** Those tables of one that they refer to, each with the condition that joins `child` to `parent`. */
+const DEPENDENTS = `SELECT conrelid::regclass::text AS name, (
+    SELECT string_agg(format('parent.%I OPERATOR(%s.%s) child.%I',
+      ${nameIn('confrelid', 'theirs')}, oprnamespace::regnamespace, oprname, ${nameIn('conrelid', 'own')}), ' AND ')
+    FROM unnest(confkey, conpfeqop, conkey) AS pair (theirs, equals, own) JOIN pg_operator o ON o.oid = equals) AS pairs
+  FROM pg_constraint f WHERE confrelid = $1::regclass AND ${IS_UNSYNCED}`
+
 interface Described {
   readonly relation: string
   readonly trigger: number
@@ -59,6 +70,7 @@ interface Described {
   readonly casts: string[]
   readonly nameCasts: string[]
   readonly referenced: string[]
+  readonly hasDependents: boolean
   /** For each column, the schema of its type's "=". */
   readonly schemas: string[]
   /** A column may hold a name such as regclass, which prints according to the search path. */
@@ -77,13 +89,14 @@ const TABLES = `
       JOIN pg_catalog.pg_namespace s ON s.oid = o.opcnamespace WHERE y.oid = a.atttypid AND y.typnamespace <> 'pg_catalog'::regnamespace), 'pg_catalog') ORDER BY a.attnum) AS schemas,
     coalesce(array_agg(a.attname::text) FILTER (WHERE EXISTS (
       SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND a.attnum = ANY (f.confkey))), '{}') AS referenced,
+    EXISTS (SELECT FROM pg_catalog.pg_constraint f WHERE f.confrelid = c.oid AND ${IS_UNSYNCED}) AS "hasDependents",
     bool_or(EXISTS (SELECT FROM pg_catalog.pg_type y LEFT JOIN pg_catalog.pg_type e ON e.oid = y.typelem WHERE y.oid = a.atttypid
       AND (y.typname ~ '^_?reg' OR coalesce(e.typtype, y.typtype) IN ('c', 'd')))) AS "mayHoldNames"
   FROM pg_catalog.pg_trigger t JOIN pg_catalog.pg_class c ON c.oid = t.tgrelid
     JOIN pg_catalog.pg_namespace n ON n.oid = c.relnamespace
     JOIN pg_catalog.pg_attribute a ON a.attrelid = c.oid AND a.attnum > 0 AND NOT a.attisdropped AND a.attgenerated = ''
   WHERE t.tgname = $1 AND t.tgfoid = 'alopex_sync.note()'::regprocedure
-  GROUP BY 1, 2, 3`
+  GROUP BY 1, 2, 3, c.oid`
 
 /** SQL for the name and storage of a trigger's table, and the names and spellings of its columns. */
 const LAYOUT = `concat_ws(' ', tgrelid::regclass, pg_relation_filenode(tgrelid),
@@ -117,6 +130,8 @@ export class Table {
   readonly except: readonly string[]
   /** Columns that foreign keys refer to. */
   readonly referenced: readonly string[]
+  /** Columns that stay here, or tables that do not sync and refer to it. */
+  readonly hasLocalParts: boolean
   /** Columns of bpchar without a length. */
   readonly padded: readonly string[]
   /** Changes with its columns and its declaration. */
@@ -135,7 +150,20 @@ export class Table {
 
   constructor(
     work: Work,
-    { relation, trigger, args, columns, types, forms, casts, nameCasts, referenced, schemas, mayHoldNames }: Described,
+    {
+      relation,
+      trigger,
+      args,
+      columns,
+      types,
+      forms,
+      casts,
+      nameCasts,
+      referenced,
+      hasDependents,
+      schemas,
+      mayHoldNames,
+    }: Described,
   ) {
     const [name, json, ...key] = args.toString().split('\0').slice(0, -1)
     const { policy, counters, sets, except } = JSON.parse(json!) as Declaration
@@ -155,6 +183,7 @@ export class Table {
     this.rank = RANKS[policy]
     this.except = except
     this.referenced = referenced
+    this.hasLocalParts = hasDependents || this.rules.size < this.#columns.length
     const formIn = (column: string): Form => forms[columns.indexOf(column)]!
     this.padded = this.#columns.filter((column) => formIn(column) === 'padded')
     const spelled = this.#columns.filter((column) => formIn(column) === 'output')
@@ -203,18 +232,40 @@ export class Table {
     return await this.#update(key, ...this.#own(values))
   }
 
-  /** An update by which the row that has the key `held` gets the equal `key` too. */
-  async respell(held: string, key: string, values: Values): Promise<Values> {
+  /** An update by which the row that has the key `held` gets `key` too. */
+  async rekey(held: string, key: string, values: Values): Promise<Values> {
     const [columns, given] = this.#own(values)
     const [before, after] = [this.#parts(held), this.#parts(key)]
     const differs = (_: string, i: number): boolean => before[i] !== after[i]
-    return await this.#update(key, [...this.key.filter(differs), ...columns], [...after.filter(differs), ...given])
+    return await this.#update(
+      key,
+      [...this.key.filter(differs), ...columns],
+      [...after.filter(differs), ...given],
+      held,
+    )
   }
 
-  async #update(key: string, columns: readonly string[], given: readonly (string | null)[]): Promise<Values> {
+  async #update(
+    key: string,
+    columns: readonly string[],
+    given: readonly (string | null)[],
+    held = key,
+  ): Promise<Values> {
     const changes = columns.map((column, i) => `${quoted(column)} = $${this.key.length + i + 1}`).join(', ')
     const text = `UPDATE ONLY ${this.#relation} SET ${changes} WHERE ${this.#where} RETURNING ${this.#texts}`
-    return await this.#write('+', key, text, given)
+    return await this.#write('+', key, text, given, held)
+  }
+
+  /** A table that does not sync, and has a row that refers to this one. */
+  async unsyncedDependent(key: string): Promise<string | undefined> {
+    for (const { name, pairs } of await this.#sql.query<{ name: string; pairs: string }>(DEPENDENTS, [
+      this.#relation,
+    ])) {
+      const text = `SELECT FROM (SELECT * FROM ONLY ${this.#relation} WHERE ${this.#where}) AS parent
+        JOIN ONLY ${name} AS child ON ${pairs} LIMIT 1`
+      if ((await this.#sql.query(text, this.#parts(key))).length > 0) return name
+    }
+    return undefined
   }
 
   async delete(key: string): Promise<void> {
@@ -231,8 +282,14 @@ export class Table {
     )
   }
 
-  async #write(sign: '+' | '-', key: string, text: string, values: readonly (string | null)[]): Promise<Values> {
-    const parameters = [...this.#parts(key), ...values]
+  async #write(
+    sign: '+' | '-',
+    key: string,
+    text: string,
+    values: readonly (string | null)[],
+    held = key,
+  ): Promise<Values> {
+    const parameters = [...this.#parts(held), ...values]
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
     // Under the program's path such a key prints otherwise: it is compared when the row is read again.
     const row = await this.#row(this.#isKeyedByNames ? undefined : key, text, parameters)

@@ -24,7 +24,7 @@ export async function joinTwins(step: Step, name: RowName): Promise<boolean | Sy
     if (wanted !== undefined) {
       await table.lock(key)
       const changes = new Map([...wanted].filter(([column, value]) => held.current!.get(column) !== value))
-      coming.current = coming.checked(await table.respell(key, name.key, changes))
+      coming.current = coming.checked(await table.rekey(key, name.key, changes))
       held.current = undefined
     }
     for (const row of [held, coming]) {

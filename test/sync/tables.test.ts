@@ -199,6 +199,60 @@ test.each(['CASCADE', 'SET NULL', 'NO ACTION'])("a peer's delete takes no unseen
   expect(await agreed([a, b], 'TABLE c')).toEqual([[2, 1]])
 })
 
+const KEPT = `CREATE TABLE p (id int PRIMARY KEY, name text UNIQUE, own text) WITH (alopex.sync = on, alopex.sync_except = own)`
+const printed = async (node: Node, table: string): Promise<string> =>
+  (await node.sql(`SELECT t::text AS text FROM ${table} t ORDER BY t`)).map(({ text }) => text).join(' ')
+
+test.each([1, 100])('a changed key keeps what does not sync, over two hops in batches of %i', async (batchSize) => {
+  const schema = `${KEPT}; CREATE TABLE local (p int REFERENCES p ON UPDATE CASCADE ON DELETE CASCADE);
+    ${synced('c (id int PRIMARY KEY, p int REFERENCES p ON UPDATE CASCADE)')}`
+  const [a, b] = await pair(schema, schema, { batchSize })
+  const c = await startNode('c', { batchSize }, schema)
+  await ok(b.connect(c.peer))
+  await a.sql(`INSERT INTO p VALUES (1, 'x'), (2, 'y'), (3, 'z'), (4, 'w'); INSERT INTO c VALUES (1, 1)`)
+  await inSync(b)
+  for (const node of [b, c]) await node.sql('UPDATE p SET own = id; INSERT INTO local SELECT id FROM p')
+  await inSync(b)
+  await a.sql('UPDATE p SET id = id + 10')
+  await a.sql(
+    `UPDATE p SET id = 22, name = 'new' WHERE id = 12; UPDATE p SET id = 3 WHERE id = 13; DELETE FROM p WHERE id = 14`,
+  )
+  await inSync(b)
+  for (const node of [b, c]) {
+    expect(await printed(node, 'p')).toBe('(3,z,3) (11,x,1) (22,new,2)')
+    expect(await printed(node, 'local')).toBe('(3) (11) (22)')
+  }
+  expect(await agreed([a, b, c], 'TABLE c')).toEqual([[1, 11]])
+  expect(await agreed([a, b, c], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test("keys that hold their parent's follow it with what does not sync", async () => {
+  const [a, b] =
+    await pair(`${KEPT}; CREATE TABLE c (p int REFERENCES p ON UPDATE CASCADE, n int, own text, PRIMARY KEY (p, n))
+    WITH (alopex.sync = on, alopex.sync_except = own)`)
+  await b.sql(`INSERT INTO p VALUES (1, NULL, 'x'), (2, 'unique', 'y'); INSERT INTO c VALUES (1, 1, 'v'), (2, 1, 'w')`)
+  await inSync(a)
+  await a.sql('UPDATE p SET id = id + 10')
+  await inSync(a)
+  expect([await printed(b, 'p'), await printed(b, 'c')]).toEqual(['(11,,x) (12,unique,y)', '(11,1,v) (12,1,w)'])
+})
+
+test('a row keeps its old key while an unsynced row cannot follow, or the new one is refused', async () => {
+  const [a, b] = await pair(
+    KEPT,
+    `${KEPT}; CREATE TABLE local (p int REFERENCES p ON DELETE CASCADE); ALTER TABLE p ADD CONSTRAINT picky CHECK (id <> 12)`,
+  )
+  await b.sql(`INSERT INTO p VALUES (1, NULL, 'x'), (2, NULL, 'y'); INSERT INTO local VALUES (1)`)
+  await inSync(a)
+  await a.sql('UPDATE p SET id = id + 10')
+  await unapplied(a)
+  expect((await letters(b)).sort()).toEqual(['p 1 23001', 'p 12 23514', 'p 2 23503'])
+  await b.sql('UPDATE local SET p = 11; ALTER TABLE p DROP CONSTRAINT picky')
+  await ok(b.retryFailed())
+  await inSync(a)
+  expect([await printed(b, 'p'), await printed(b, 'local')]).toEqual(['(11,,x) (12,,y)', '(11)'])
+})
+
 test('schemas that differ: what fits is applied, the rest when the schema has caught up', async () => {
   const [a, b] = await pair(
     `${synced('t (id int PRIMARY KEY, price numeric, extra text, n int)', 'more (id int PRIMARY KEY)')}; ALTER TABLE t SET (alopex.sync_counters = n)`,

@@ -220,10 +220,12 @@ BEGIN
     WHERE f.value <> earlier -> f.key OR TG_ARGV[0] = '${STORE}' OR (TG_TABLE_SCHEMA = 'alopex' AND TG_TABLE_NAME = 'kv');
     RETURN NULL;
   END IF;
-  IF old_key IS NOT NULL THEN
+  IF old_key <> new_key THEN
+    INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
+    VALUES (TG_ARGV[0], old_key, 'delete', ARRAY[new_key]), (TG_ARGV[0], new_key, 'insert', ARRAY[old_key]);
+  ELSIF old_key IS NOT NULL THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], old_key, 'delete');
-  END IF;
-  IF new_key IS NOT NULL THEN
+  ELSE
     INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], new_key, 'insert');
   END IF;
   RETURN NULL;
