@@ -3,11 +3,12 @@
  * connections that the others have made. Both sides prove that they know the cluster's secret before anything else is said:
  *
  *     listener ──▶ { nonce }
- *     dialler  ──▶ { protocol, cluster, from, nonce, proof, version, introduction }
- *     listener ──▶ { proof, version }                          then messages, one way, and signs of life the other way
+ *     dialler  ──▶ { protocol, cluster, from, to, instance, nonce, proof, version, introduction }
+ *     listener ──▶ { proof, version, instance }                then messages, one way, and signs of life the other way
  *
  * A message is lost when there is no connection: Raft sends again. Nodes that are reached from other machines speak TLS, each side
  * with a certificate of the cluster (certificate.ts): whoever has none is not even greeted. On one machine they do without.
+ * A member is whoever answers at its address: while that process lives, another with its number (a copy of its folder) is not heard.
  * Anybody is told the node's port for clients, where newcomers ask to be let in.
  */
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
@@ -29,6 +30,8 @@ const HELLO_MS = 5000
 /** A machine that was switched off does not close its connections: who is dialled says every second that it is there. */
 const ALIVE_MS = 1000
 const SILENT_TIMES_MAX = 5
+/** Two may be of a process that has died: one was read before, and one still on its way. */
+const OUTLIVED_SIGNS = 3
 /** What waits for a slow node beyond this is dropped: it gets it again when it answers. */
 const BUFFERED_BYTES_MAX = 256 << 20
 const COPIED_BYTES_MAX = 256 << 10
@@ -53,6 +56,8 @@ export interface MeshOptions {
   received(message: unknown, from: NodeId): void
   /** That node's connection to this one has ended. */
   lost(node: NodeId): void
+  /** That node is in touch with another process that has this one's number. */
+  doubled?(by: NodeId): void
   /** For those who wait for answers, which come back the way that the question went. */
   readonly answers?: {
     received(message: unknown, from: NodeId): void
@@ -65,13 +70,23 @@ interface Hello {
   readonly protocol: number
   readonly cluster: string
   readonly from: NodeId
+  /** Whom it means: an address may have passed to another member. Earlier releases send neither this nor `instance`. */
+  readonly to?: NodeId
+  /** New at each start. */
+  readonly instance?: string
   readonly nonce: string
   readonly proof: string
   readonly version?: number
   readonly introduction?: object
 }
 
+/** What a listener says before its signs of life. */
+interface Greeting extends Partial<Pick<Hello, 'nonce' | 'proof' | 'version' | 'instance'>> {
+  readonly isDouble?: true
+}
+
 export class Mesh {
+  readonly #instance = randomBytes(8).toString('hex')
   readonly #options: MeshOptions
   readonly #credentials: () => Credentials
   #server: Server | undefined
@@ -129,7 +144,7 @@ export class Mesh {
     }
     for (const [node, address] of addresses)
       if (node !== this.#options.self && !this.#peers.has(node))
-        this.#peers.set(node, new Peer(node, address, this.#options, this.#credentials))
+        this.#peers.set(node, new Peer(node, address, this.#options, this.#credentials, this.#instance))
   }
 
   send(to: NodeId, message: object): void {
@@ -179,6 +194,7 @@ export class Mesh {
     const nonce = randomBytes(16).toString('hex')
     const reader = new FrameReader(HELLO_BYTES_MAX)
     let from: NodeId | undefined
+    let instance: string | undefined
     socket.setNoDelay(true)
     socket.setTimeout(HELLO_MS, () => socket.destroy())
     socket.on('error', () => {}) // 'close' follows
@@ -189,6 +205,7 @@ export class Mesh {
     })
     onFrames(socket, reader, (value) => {
       if (from !== undefined) {
+        if (this.#peers.get(from)?.isOtherThan(instance) === true) return void socket.destroy()
         const heard = this.#heard.get(from)
         if (heard?.socket === socket) heard.at = performance.now()
         received(value, from)
@@ -196,15 +213,23 @@ export class Mesh {
       }
       const hello = value as Hello
       const isKnown = hello.protocol === PROTOCOL && hello.cluster === cluster && hello.from !== self
-      if (!isKnown || !isProof(hello.proof, secret, `${nonce} ${hello.from}`)) {
+      if (!isKnown || (hello.to ?? self) !== self || !isProof(hello.proof, secret, `${nonce} ${hello.from}`)) {
         socket.destroy()
+        return
+      }
+      const greeting = { proof: proofOf(secret, hello.nonce), version: VERSION, instance: this.#instance }
+      const peer = this.#peers.get(hello.from)
+      instance = hello.instance
+      if (peer?.isOtherThan(instance) === true) {
+        if (peer.hasOutlived(instance!)) write(socket, { ...greeting, isDouble: true })
+        socket.destroySoon()
         return
       }
       from = hello.from
       reader.frameBytesMax = FRAME_BYTES_MAX
       socket.setTimeout(0)
       this.#heard.set(from, { socket, at: performance.now() })
-      write(socket, { proof: proofOf(secret, hello.nonce), version: VERSION })
+      write(socket, greeting)
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
       const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)
@@ -228,6 +253,12 @@ class Peer {
   readonly #node: NodeId
   readonly #options: MeshOptions
   readonly #credentials: () => Credentials
+  readonly #ownInstance: string
+  /** Of the process that answers there, and how many of this node's looks have found a new sign of its life. */
+  #instance: string | undefined
+  #lifeSigns = 0
+  /** Other processes that have given its number, each with that count when it first did. */
+  readonly #rivals = new Map<string, number>()
   #socket: Socket | undefined
   #isProved = false
   #alive: NodeJS.Timeout | undefined
@@ -236,7 +267,14 @@ class Peer {
   /** Of this turn of the event loop: they go out in one write. */
   readonly #parts: Buffer[] = []
 
-  constructor(node: NodeId, address: MeshAddress, options: MeshOptions, credentials: () => Credentials) {
+  constructor(
+    node: NodeId,
+    address: MeshAddress,
+    options: MeshOptions,
+    credentials: () => Credentials,
+    ownInstance: string,
+  ) {
+    this.#ownInstance = ownInstance
     this.#node = node
     this.address = address
     this.#options = options
@@ -258,6 +296,8 @@ class Peer {
     socket.on('error', () => {}) // 'close' follows
     socket.on('close', () => {
       this.#isProved = false
+      this.#instance = undefined
+      this.#rivals.clear()
       clearInterval(this.#alive)
       if (this.#isClosed) return
       this.#retry = setTimeout(() => this.#dial(), RETRY_MS)
@@ -271,14 +311,21 @@ class Peer {
         if (!('isAlive' in (value as object))) answers?.received(value, this.#node)
         return
       }
-      const { nonce, proof, version } = value as { readonly nonce?: string; readonly proof?: string; version?: number }
+      const { nonce, proof, version, instance, isDouble } = value as Greeting
       if (nonce !== undefined) {
         const answer = proofOf(secret, `${nonce} ${self}`)
         const hello = { protocol: PROTOCOL, cluster, from: self, nonce: own, proof: answer, version: VERSION }
-        write(socket, { ...hello, introduction: this.#options.introduction?.() })
+        write(socket, {
+          ...hello,
+          to: this.#node,
+          instance: this.#ownInstance,
+          introduction: this.#options.introduction?.(),
+        })
       } else if (proof === undefined || !isProof(proof, secret, own)) socket.destroy()
+      else if (isDouble === true) this.#options.doubled?.(this.#node)
       else {
         this.#isProved = true
+        this.#instance = instance
         if (versionOf({ version }) < 2) clearInterval(this.#alive)
         if (answers !== undefined) reader.frameBytesMax = FRAME_BYTES_MAX
         answers?.connected(this.#node, true)
@@ -286,8 +333,19 @@ class Peer {
     })
     // Counted, not timed: when this node itself was held up, the other's signs of life are still unread.
     this.#alive = setInterval(() => {
+      if (silentTimes === 0) this.#lifeSigns++
       if (++silentTimes > SILENT_TIMES_MAX) socket.destroy()
     }, ALIVE_MS)
+  }
+
+  isOtherThan(instance: string | undefined): boolean {
+    return this.#instance !== undefined && instance !== undefined && instance !== this.#instance
+  }
+
+  /** Until then the rival may be its successor: a machine that was switched off seems connected for a while. */
+  hasOutlived(rival: string): boolean {
+    if (!this.#rivals.has(rival)) this.#rivals.set(rival, this.#lifeSigns)
+    return this.#lifeSigns - this.#rivals.get(rival)! >= OUTLIVED_SIGNS
   }
 
   get isProved(): boolean {

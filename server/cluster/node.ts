@@ -128,6 +128,10 @@ export class Node implements Cluster {
         this.#roster.introductions.set(node, contact as Contact)
         if (this.#group !== undefined) this.#connect()
       },
+      doubled: (by) => {
+        this.#recovery.doubled(by)
+        mesh.setPeers(new Map())
+      },
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
       lost: (node) => {

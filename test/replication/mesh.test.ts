@@ -43,6 +43,17 @@ test.each([undefined, '127.0.0.1'])('messages arrive at a node that listens on %
   expect(one.mesh.silence(TWO)).toBeLessThan(5000)
 })
 
+test('a member that has taken over the address of another is not taken for it', async () => {
+  const port = await end(3).mesh.listen({ host: undefined, port: 0 })
+  const isConnected = await new Promise((resolve) => {
+    const answers = { received() {}, connected: (_: unknown, is: boolean) => resolve(is) }
+    const mesh = new Mesh({ cluster: 'c', secret: SECRET, self: TWO, received() {}, lost() {}, answers })
+    onTestFinished(() => mesh.close())
+    mesh.setPeers(new Map([[ONE, { host: undefined, port }]]))
+  })
+  expect(isConnected).toBe(false)
+})
+
 test('a node of another cluster reads nothing, nor does one without a certificate', async () => {
   const { mesh, heard } = end(1)
   const port = await mesh.listen({ host: '127.0.0.1', port: 0 })

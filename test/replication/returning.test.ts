@@ -1,10 +1,12 @@
 /** Nodes that come back to a cluster which has gone on without them. */
-import { existsSync, readdirSync } from 'node:fs'
+
+import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { test } from 'vitest'
+import { expect, test } from 'vitest'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
+import { freePort } from '../support/server.ts'
 
 async function two(...ofFirst: string[]) {
   const start = nodeStarter()
@@ -33,6 +35,25 @@ test('a replica follows on when it begins to listen for other machines', { timeo
   await ask(first, 'insert into t values (1)')
   await untilAnswer(again, 'table t', [[1]])
   await untilAnswer(first, "select address from alopex_nodes where name = 'second'", [[`127.0.0.1:${again.port}`]])
+})
+
+test("a copy of a running member's folder ends, and the member goes on", { timeout: LIMIT_MS }, async () => {
+  const { start, first, second } = await two()
+  await second.stop()
+  cpSync(second.folder, join(second.folder, '../copy'), { recursive: true })
+  await second.start()
+  await ask(first, 'insert into t values (1)')
+  await untilAnswer(second, 'table t', [[1]])
+  const said = await start('copy', '--cluster-port', `${await freePort()}`).then(
+    (copy) => until(async () => copy.hasFailed && copy.said.includes('is a copy')).then(() => copy.said),
+    (error: Error) => error.message,
+  )
+  expect(said).toContain('is a copy of the folder of')
+  await ask(first, 'insert into t values (2)')
+  await untilAnswer(second, 'table t order by 1', [[1], [2]])
+  expect(await ask(first, "select address from alopex_nodes where name = 'second'")).toEqual([
+    [expect.stringMatching(`:${second.port}$`)],
+  ])
 })
 
 test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {

@@ -103,6 +103,16 @@ export class Recovery {
 
   // ── Another history ────────────────────────────────────────────────────────────────────────────────────────────
 
+  /** It must not wait for the other to go: it lacks what that one has confirmed. A program is not ended, and reads what the folder has. */
+  doubled(by: NodeId): void {
+    const { log, folder, isProgram } = this.#options
+    const { state, roster } = this.#parts
+    log.fatal(
+      `${folder} is a copy of the folder of "${state.identity.name}", which "${roster.nameOf(by)}" sees running. A new node joins with an empty folder`,
+    )
+    if (!isProgram) process.exit(1)
+  }
+
   /** By force: this node's log is the one that counts. */
   promote(promotion: number): void {
     const { roster, serving, openGroup } = this.#parts
