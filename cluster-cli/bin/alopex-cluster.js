@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-import { load } from '../../server/bin/run.js'
+import { keepCode, load } from '../../server/bin/run.js'
 
 const { main } = await load('cluster-cli/alopex-cluster.ts')
 const server = await main(process.argv.slice(2))
+keepCode()
 if (server !== undefined) {
   process.argv = [...process.argv.slice(0, 2), ...server]
   await import('../../server/bin/alopex-server.js')
