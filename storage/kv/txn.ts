@@ -5,9 +5,8 @@
  *     begin -> active -> committing -> over        its locks go when the commit is visible, not before
  *                     -> over (rollback)
  */
+
 import type { Batch, Found, Page, Scanner, ScanOptions } from '../engine/engine.ts'
-import { PAGE_HEADER_BYTES } from '../engine/engine.ts'
-import { nextRow, u32 } from '../engine/page.ts'
 import { type Key, type Timestamp, type TxnId, txnId } from '../keys/brand.ts'
 import { invariant } from '../keys/invariant.ts'
 import { isRowKey, type KeySpan, LAST_KEY, prefixSpan, successor } from '../keys/map.ts'
@@ -44,6 +43,7 @@ import type {
 } from './kv.ts'
 import type { LocalKv } from './open-kv.ts'
 import type { HeldLocks } from './prepared.ts'
+import { firstRoom, moreRoom } from './room.ts'
 
 interface Mark extends Savepoint {
   readonly rowLocks: LocksMark
@@ -91,6 +91,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   /** So many changes of unversioned state have to be durable before anyone hears that it committed. */
   #stateChanges = 0
   #isPrepared = false
+  /** So many bytes may be written before it is asked again whether there is memory. */
+  #room: number
   #many: MergedPage | undefined
   readonly #kept: KeptSnapshots
 
@@ -102,7 +104,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.isolation = options.isolation
     this.id = txnId(store.range.nextTxnId())
     this.owner = new LockOwner(options.pid, this.id)
-    this.#room = Math.min(FREE_BYTES, store.txnBytesMax)
+    this.#room = firstRoom(store)
     this.#kept = new KeptSnapshots(store.snapshots, this)
     store.begun(this)
     this.lastTxnId = this.id
@@ -294,10 +296,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   undoWrites(mark: Savepoint): void {
     this.#checkActive()
     this.#bulk?.enterPending()
-    this.#writes?.rollbackTo(mark.writes)
-    this.#depths.cut(mark.writes)
-    this.#forgetRemovals(mark.writes)
-    this.#moves?.rollbackTo(mark.writes)
+    this.#forgetSince(mark.writes)
   }
 
   // ---- reads
@@ -378,7 +377,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       keys.filter((_, i) => entries[i] === undefined),
       this.snapshot,
     )
-    return this.#mergeMany(keys, entries, stored)
+    return (this.#many ??= new MergedPage()).inOrder(keys, writes, entries, stored)
   }
 
   getNamed(entries: Page): Page | undefined {
@@ -387,25 +386,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   get isPlain(): boolean {
     return this.#reads === undefined && !this.#hasEntries()
-  }
-
-  /** In the order asked: an own entry, else the stored row if the next one is of this key. */
-  #mergeMany(keys: readonly Key[], entries: readonly (number | undefined)[], stored: Page): Page {
-    const out = (this.#many ??= new MergedPage())
-    const writes = this.#writes!
-    out.clear()
-    let at = 0
-    for (let i = 0; i < keys.length; i++) {
-      const own = entries[i]
-      if (own !== undefined) {
-        if (!writes.isRemoval(own)) out.addOwn(writes, own)
-      } else if (at < stored.bytes && rowHasKey(stored.buffer, at, keys[i]!)) {
-        const end = nextRow(stored.buffer, at)
-        out.addStored(stored.buffer, at, end, 1)
-        at = end
-      }
-    }
-    return out.page()
   }
 
   scan({ from, to }: Span, options?: SpanOptions): Scanner {
@@ -637,18 +617,6 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   // ---- writes
 
-  /** So many bytes may be written before it is asked again whether there is memory. */
-  #room: number
-
-  #askForRoom(bytes: number): void {
-    const { txnBytesMax, memoryLeft, engine } = this.#store
-    if (bytes > txnBytesMax) throw tooLarge(`a transaction's writes exceed ${txnBytesMax} bytes`)
-    if (memoryLeft() < bytes - this.#room) this.#writes!.unload((each) => engine.unload(each))
-    if (memoryLeft() < bytes - this.#room)
-      throw tooLarge(`there is no memory left for a transaction that has written ${this.#room} bytes`)
-    this.#room = Math.min(bytes + ROOM_STEP, txnBytesMax)
-  }
-
   signAt(): number {
     return this.id | 0
   }
@@ -656,7 +624,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   put(key: Key, value: Uint8Array, length = value.length): void {
     invariant(length > 0, 'an empty value is a deletion mark')
     const writes = this.#writes ?? this.#buffer()
-    if (writes.bytes + length > this.#room) this.#askForRoom(writes.bytes + length)
+    if (writes.bytes + length > this.#room)
+      this.#room = moreRoom(this.#store, writes, this.#room, writes.bytes + length)
     writes.put(key, value, length)
     this.#bulk?.written(key)
   }
@@ -664,7 +633,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   putBytes(from: Buffer, start: number, keyBytes: number, valueBytes: number): boolean {
     invariant(valueBytes > 0, 'an empty value is a deletion mark')
     const writes = this.#writes ?? this.#buffer()
-    if (writes.bytes + valueBytes > this.#room) this.#askForRoom(writes.bytes + valueBytes)
+    if (writes.bytes + valueBytes > this.#room)
+      this.#room = moreRoom(this.#store, writes, this.#room, writes.bytes + valueBytes)
     if (this.#bulk !== undefined) this.#store.lockTables.rows.raiseBulkTop(LAST_KEY)
     return writes.putBytes(from, start, keyBytes, valueBytes)
   }
@@ -674,7 +644,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     if (!key.startsWith(this.#lastVacated) && isRowKey(key))
       (this.#vacated ??= new Set()).add((this.#lastVacated = tableOf(key)))
     const writes = this.#writes ?? this.#buffer()
-    if (writes.bytes > this.#room) this.#askForRoom(writes.bytes)
+    if (writes.bytes > this.#room) this.#room = moreRoom(this.#store, writes, this.#room, writes.bytes)
     writes.remove(key)
     this.#bulk?.written(key)
   }
@@ -731,10 +701,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#checkActive()
     const mark = savepoint as Mark
     this.#bulk?.forgetPending()
-    this.#writes?.rollbackTo(mark.writes)
-    this.#depths.cut(mark.writes)
-    this.#forgetRemovals(mark.writes)
-    this.#moves?.rollbackTo(mark.writes)
+    this.#forgetSince(mark.writes)
     // A write before the savepoint may have had its lock entered since, because someone asked for it.
     const writes = this.#bulk === undefined ? undefined : this.#writes
     const isWritten = (key: string) => writes?.has(key as Key) ?? false
@@ -743,7 +710,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#store.lockTables.objects.releaseSince(this.owner, mark.objectLocks, () => false)
   }
 
-  #forgetRemovals(writes: number): void {
+  #forgetSince(writes: number): void {
+    this.#writes?.rollbackTo(writes)
+    this.#depths.cut(writes)
+    this.#moves?.rollbackTo(writes)
     if (this.#removals !== undefined) this.#removals = this.#removals.filter(({ write }) => write <= writes)
   }
 
@@ -891,15 +861,3 @@ const isInDoubt = (error: Error): boolean => error instanceof KvError && error.r
 
 /** Of so many locked rows the versions are remembered. */
 const NOTED_MAX = 32
-/** A transaction may have so much anyway; then it asks for more in steps. */
-const FREE_BYTES = 32 << 20
-const ROOM_STEP = 4 << 20
-const tooLarge = (message: string) => new KvError({ kind: 'too-large' }, message)
-
-function rowHasKey(buffer: Buffer, offset: number, key: Key): boolean {
-  if (u32(buffer, offset) !== key.length) return false
-  for (let i = 0, at = offset + PAGE_HEADER_BYTES; i < key.length; i++, at++) {
-    if (buffer[at] !== key.charCodeAt(i)) return false
-  }
-  return true
-}

@@ -79,6 +79,23 @@ export class MergedPage {
     return this.page()
   }
 
+  /** For each key its entry of the buffer, else the stored row if the next one is of this key. */
+  inOrder(keys: readonly Key[], writes: WriteBuffer, entries: readonly (number | undefined)[], stored: Page): Page {
+    this.clear()
+    let at = 0
+    for (let i = 0; i < keys.length; i++) {
+      const own = entries[i]
+      if (own !== undefined) {
+        if (!writes.isRemoval(own)) this.addOwn(writes, own)
+      } else if (at < stored.bytes && rowHasKey(stored.buffer, at, keys[i]!)) {
+        const end = nextRow(stored.buffer, at)
+        this.addStored(stored.buffer, at, end, 1)
+        at = end
+      }
+    }
+    return this.page()
+  }
+
   page(): Page {
     return { buffer: this.buffer, bytes: this.bytes, count: this.count }
   }
@@ -313,4 +330,12 @@ class MergingScanner implements Scanner {
     this.#page = undefined
     this.#stored.close()
   }
+}
+
+function rowHasKey(buffer: Buffer, offset: number, key: Key): boolean {
+  if (u32(buffer, offset) !== key.length) return false
+  for (let i = 0, at = offset + PAGE_HEADER_BYTES; i < key.length; i++, at++) {
+    if (buffer[at] !== key.charCodeAt(i)) return false
+  }
+  return true
 }
