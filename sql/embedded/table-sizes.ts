@@ -19,7 +19,7 @@ import { isOutOfReach } from '../../storage/range/errors.ts'
 import { relationSpan, rowSpan } from '../access/keys.ts'
 import type { Catalog, ColumnRow, ColumnStatistics, RelationRow } from '../catalog/catalog.ts'
 import type { Counters } from '../executor/counters.ts'
-import type { CountedSizes } from '../session/backend.ts'
+import type { CountedSizes } from '../session/shared.ts'
 import { firstLook } from './first-look.ts'
 
 const SAMPLE_ROWS = 1000

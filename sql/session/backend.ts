@@ -10,124 +10,54 @@
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
-import type { Catalog, FunctionRow, RoleRow } from '../catalog/catalog.ts'
+import type { Catalog, RoleRow } from '../catalog/catalog.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
-import type { CatalogStore } from '../catalog/store/store.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
 import type { Attempt } from '../executor/exchange/attempt.ts'
-import type { Threads } from '../executor/exchange/threads.ts'
 import { DeferredChecks } from '../executor/modify/deferred.ts'
 import type { Pause } from '../executor/operator.ts'
 import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { clearDeadline, isTimeout, setDeadline, timedOut } from '../types/deadline.ts'
+import { clearDeadline, isTimeout, setDeadline } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { quoteAs } from '../types/text/quote.ts'
 import type { TriggerEvent } from '../types/trigger.ts'
 import type { TypeContext } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
-import type { VectorIndexes } from '../vector/vector-index.ts'
-import type { Backups } from './backups.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
 import type { DdlEvent } from './ddl-event.ts'
-import type { Cluster, Steering } from './nodes/cluster.ts'
+import { canceled, Interrupts, termination } from './interrupts.ts'
+import type { Cluster } from './nodes/cluster.ts'
 import { checkCommit, checkSequenceChange, type SequenceChange } from './nodes/commit-gate.ts'
 import { Leftovers } from './nodes/leftovers.ts'
 import { Passage } from './nodes/passage.ts'
 import { Portals } from './portal.ts'
-import type { PreparedTransactions } from './prepared-transactions.ts'
 import type { Named, NamedQueries, Runs } from './runs.ts'
 import { startStatement } from './scheduler.ts'
 import { type Path, SearchPaths } from './search-path.ts'
 import { SequenceCache } from './sequences.ts'
-import type { ConnectOptions, Lendable, LoggedSession, MaybePromise, Sink } from './session.ts'
+import type { ConnectOptions, LoggedSession, MaybePromise, Sink } from './session.ts'
+import { ChangeReports } from './settings/change-reports.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN, SHARDING_NAMES } from './settings/cluster.ts'
-import type { Configuration } from './settings/configuration.ts'
 import type { SettingContext } from './settings/definitions.ts'
 import type { SessionSettings } from './settings/settings.ts'
+import type { SharedBy } from './shared.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
 import type { PreparedQuery, Statement } from './statement.ts'
 import { FunctionCalls } from './statistics/function-calls.ts'
 import type { Progress } from './statistics/progress.ts'
 import { StatementLog } from './statistics/statement-log.ts'
-import { rowsOfTag, type StatementStatistics } from './statistics/statement-statistics.ts'
+import { rowsOfTag } from './statistics/statement-statistics.ts'
 import { StatisticsSeen } from './statistics/statistics-seen.ts'
 import { Strings } from './strings.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
 import { Waits } from './waits.ts'
-import type { YoungIndexes } from './young-indexes.ts'
 
-export interface CountedSizes extends TableSizes {
-  /** For people: the true number of rows; of a large table that this process has not counted yet, about. */
-  live(table: Oid): number
-}
-
-/** Lends connections to other threads: lending.ts. */
-export interface Lender {
-  /** As `Session.offer`. */
-  offer(session: Backend, connection: Lendable): number
-  /** From now on no other thread answers for a connection that it has. */
-  recall(): void
-}
-
-/** What all sessions of a process share. */
-export interface Server {
-  readonly kv: Kv
-  readonly catalogs: CatalogStore
-  readonly vectors: VectorIndexes
-  readonly young: YoungIndexes
-  /** undefined: there is only this one. */
-  readonly threads: Threads | undefined
-  readonly lender: Lender | undefined
-  readonly sizes: (database: Oid) => CountedSizes
-  readonly counters: (database: Oid) => Counters
-  readonly statements: StatementStatistics
-  /** Of the notifications that were committed since the start, or since `resetAt`. */
-  readonly notified: { bytes: number; resetAt?: number }
-  readonly backups: Backups
-  readonly prepared: PreparedTransactions
-  /** undefined: its settings are those that it was opened with. */
-  readonly configuration: Configuration | undefined
-  /** undefined: a server on its own. */
-  readonly cluster: Cluster | undefined
-  /** undefined: the database is in memory. */
-  readonly steering: Steering | undefined
-  /** Makes a server on its own the primary of a new cluster, while its sessions go on. */
-  foundCluster(): Promise<Cluster>
-  /** Nothing can ever be written. */
-  readonly isSnapshot: boolean
-  readonly startedAt: number
-  readonly reloadedAt?: number | undefined
-  readonly backends: ReadonlyMap<number, Backend>
-  /** Users' functions: sql/routines. */
-  readonly routines: {
-    readonly run: (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]) => Iterable<Value>
-    readonly call: (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]) => Value
-    readonly callProcedure: (
-      session: Backend,
-      row: FunctionRow,
-      args: readonly Value[],
-      isTop: boolean,
-    ) => Generator<Pause, Value, undefined>
-    readonly callTrigger: (
-      session: Backend,
-      fn: Oid,
-      event: TriggerEvent,
-    ) => Generator<Pause, Row | undefined, undefined>
-    readonly callEventTrigger: (
-      session: Backend,
-      fn: Oid,
-      event: string,
-      tag: string,
-    ) => Generator<Pause, void, undefined>
-  }
-  log(level: 'info' | 'warn' | 'error' | 'fatal', message: string, fields?: Record<string, unknown>): void
-  ended(backend: Backend): void
-}
+export type Server = SharedBy<Backend>
 
 export interface Identity {
   readonly pid: number
@@ -186,8 +116,6 @@ export abstract class Backend implements ContextHost {
   attempt: Attempt | undefined
   /** While it is lent: what the session sends is held until the connection is back. */
   isWantedBack = false
-  /** When the statement that runs is to end, by performance.now(). */
-  deadline = Number.POSITIVE_INFINITY
   transactionStart = 0
   statementStart = 0
   sessionUser: Oid
@@ -230,19 +158,16 @@ export abstract class Backend implements ContextHost {
   } = { beforeCommit: [], ended: [], everyCommit: new Set() }
 
   sink: Sink | undefined
-  #interrupt: SqlError | undefined
-  #terminated: SqlError | undefined
+  readonly #interrupts = new Interrupts(() => this.waits.wake())
   readonly #feature: string | undefined
   /** No client's: the server has opened it for itself. */
   readonly #isServers: boolean
   #ownersVersion: number | undefined
-  #statementTimer: NodeJS.Timeout | undefined
   #idleTimer: NodeJS.Timeout | undefined
   #running = false
   #closed = false
   readonly #paths = new SearchPaths(this)
-  /** Settings whose new values the client is told when the statement is over, with what it knows. */
-  readonly #toReport = new Map<string, string>()
+  readonly #reports: ChangeReports
   /** From an Execute to its Sync. As in PostgreSQL, only what is different by then is reported. */
   awaitsSync = false
   /** Inside a simple Query with several statements: they share one implicit transaction. */
@@ -286,9 +211,7 @@ export abstract class Backend implements ContextHost {
     this.transaction.marked.push(this.deferred, this.changes)
     settings.identityChanged = () => this.#become()
     settings.resolveSearchConfig = (name) => qualifiedConfiguration(this.context, name)
-    settings.onReport((name, before) => {
-      if (!this.#toReport.has(name)) this.#toReport.set(name, before)
-    })
+    this.#reports = new ChangeReports(settings)
     settings.computed.set('transaction_isolation', {
       get: () =>
         this.transaction.block === 'idle'
@@ -434,7 +357,10 @@ export abstract class Backend implements ContextHost {
   }
 
   get isInterrupted(): boolean {
-    return this.#interrupt !== undefined || this.#terminated !== undefined
+    return this.#interrupts.any
+  }
+  get deadline(): number {
+    return this.#interrupts.deadline
   }
   readonly #checkInterrupts = (): void => this.checkInterrupts()
   /** Others may have changed the catalog since this session last had the thread. Ends it where it would now run their code. */
@@ -444,7 +370,7 @@ export abstract class Backend implements ContextHost {
     if (catalog.version === this.#ownersVersion) return
     const part = untrustedPart(catalog, this.#feature)
     if (part !== undefined && catalog.role(this.identity.authenticatedUser.oid)?.superuser === true)
-      throw (this.#terminated ??= sqlError('42501', `this is not run as a superuser, because ${part}`, {
+      throw (this.#interrupts.terminated ??= sqlError('42501', `this is not run as a superuser, because ${part}`, {
         severity: 'FATAL',
         hint: 'Ask as another role, or look at it and give it to a superuser.',
       }))
@@ -452,12 +378,7 @@ export abstract class Backend implements ContextHost {
   }
   checkInterrupts(): void {
     this.checkOwners()
-    if (this.#terminated !== undefined) throw this.#terminated
-    if (this.#interrupt !== undefined) {
-      const error = this.#interrupt
-      this.#interrupt = undefined
-      throw error
-    }
+    this.#interrupts.check()
   }
   sequenceLastValue(sequence: Oid): Int64 | null {
     const row = this.catalog.relation(sequence)
@@ -535,7 +456,7 @@ export abstract class Backend implements ContextHost {
   /** The block goes on on another node, with its settings: the client is not told that they are undone here. */
   giveUpBlock(): void {
     this.transaction.rollback()
-    this.#toReport.clear()
+    this.#reports.forget()
   }
 
   checkFailed(statement: Statement): void {
@@ -610,7 +531,7 @@ export abstract class Backend implements ContextHost {
 
   /** After a commit of this session's. */
   reportToken(): void {
-    if (this.server.cluster !== undefined) this.#toReport.set(SESSION_TOKEN, '')
+    if (this.server.cluster !== undefined) this.#reports.add(SESSION_TOKEN)
   }
 
   #transactionEnded(committed: boolean, hasWritten: boolean): void {
@@ -670,26 +591,20 @@ export abstract class Backend implements ContextHost {
 
   /** Each statement of a query string has the whole time. */
   startTimeout(): void {
-    if (this.#statementTimer !== undefined) clearTimeout(this.#statementTimer)
-    const timeout = this.settings.quick.statementTimeoutMs
-    this.deadline = timeout > 0 ? performance.now() + timeout : Number.POSITIVE_INFINITY
-    this.#statementTimer = timeout > 0 ? setTimeout(() => this.#interruptWith(timedOut()), timeout) : undefined
+    this.#interrupts.setTimeout(this.settings.quick.statementTimeoutMs)
     this.takeTurn()
   }
 
-  /** A function has caught this error. A timeout strikes once, whether its timer or a long loop noticed it first. */
+  /** A function has caught this error. */
   caught(error: SqlError): void {
     if (!isTimeout(error)) return
-    clearTimeout(this.#statementTimer)
-    this.#statementTimer = undefined
-    if (this.#interrupt !== undefined && isTimeout(this.#interrupt)) this.#interrupt = undefined
-    this.deadline = Number.POSITIVE_INFINITY
+    this.#interrupts.timeoutCaught()
     setDeadline(this.deadline, this.#checkInterrupts)
   }
 
   /** Errors put the transaction in order; the session is idle again when the work is done. */
   guard<T>(work: () => MaybePromise<T>): MaybePromise<T> {
-    if (this.#terminated !== undefined) throw this.#terminated
+    if (this.#interrupts.terminated !== undefined) throw this.#interrupts.terminated
     this.checkOwners()
     this.takeTurn()
     let result: MaybePromise<T>
@@ -716,9 +631,9 @@ export abstract class Backend implements ContextHost {
   #failed(error: unknown): unknown {
     let known = toSqlError(unlessSuspend(error), this.databaseOid)
     // A function's wait for a lock is ended by cancelling it, whatever the reason.
-    if (known instanceof SqlError && known.code === '57014') known = this.#terminated ?? known
+    if (known instanceof SqlError && known.code === '57014') known = this.#interrupts.terminated ?? known
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++
-    this.#interrupt = undefined
+    this.#interrupts.forget()
     this.strings.place(known)
     if (this.passage?.isRepeatedAfter?.(known) !== true) this.log.failed(known)
     this.transaction.fail()
@@ -747,7 +662,7 @@ export abstract class Backend implements ContextHost {
     clearDeadline()
     this.strings.answered()
     // A cancel that came too late for a commit is not meant for the next statement.
-    if (now && this.transaction.block === 'idle') this.#interrupt = undefined
+    if (now && this.transaction.block === 'idle') this.#interrupts.forget()
     this.transaction.statementEnded()
     if (this.#reloads) this.reloadSettings()
     this.tablesInUse.release()
@@ -755,30 +670,18 @@ export abstract class Backend implements ContextHost {
       for (const each of this.stopped) each.return(undefined)
       this.stopped.clear()
     }
-    if (this.#toReport.size > 0) {
-      for (const [name, known] of this.#toReport) {
-        // The connection has to know its encoding at once.
-        if (this.awaitsSync && name !== 'client_encoding') continue
-        this.#toReport.delete(name)
-        const value = this.settings.get(name)
-        if (value !== known) this.sink?.parameterStatus(name, value)
-      }
-    }
+    this.#reports.tell(this.sink, this.awaitsSync)
     if (this.#leftovers !== undefined && this.transaction.block === 'idle') this.#leftovers.tell(this.sink)
     if (this.#whenIdle.length > 0 && this.transaction.block === 'idle') {
       for (const work of this.#whenIdle.splice(0)) work(this.sink ?? this.identity.options.idleSink)
     }
     this.severalStatements = false
-    this.deadline = Number.POSITIVE_INFINITY
-    if (this.#statementTimer !== undefined) {
-      clearTimeout(this.#statementTimer)
-      this.#statementTimer = undefined
-    }
+    this.#interrupts.setTimeout(0)
     if (!now) return
     // Told to end while it ran, and it came to its end first: there is no next statement to say so.
-    if (this.#terminated !== undefined) {
+    if (this.#interrupts.terminated !== undefined) {
       this.transaction.rollback()
-      this.identity.options.onTerminate(this.#terminated)
+      this.identity.options.onTerminate(this.#interrupts.terminated)
       return
     }
     const since = wasAtSync ? this.stateChange : this.queryStart
@@ -799,12 +702,9 @@ export abstract class Backend implements ContextHost {
     const { quick } = this.settings
     const idle = this.transaction.status === 'I' ? quick.idleSessionMs : quick.idleInTransactionMs
     if (idle > 0) {
-      const message =
-        this.transaction.status === 'I'
-          ? sqlError('57P05', 'terminating connection due to idle-session timeout', { severity: 'FATAL' })
-          : sqlError('25P03', 'terminating connection due to idle-in-transaction timeout', { severity: 'FATAL' })
+      const reason = this.transaction.status === 'I' ? 'idle' : 'idle in transaction'
       clearTimeout(this.#idleTimer)
-      this.#idleTimer = setTimeout(() => this.terminateWith(message), idle)
+      this.#idleTimer = setTimeout(() => this.terminateWith(termination(reason)), idle)
       this.#idleTimer.unref()
     }
   }
@@ -812,7 +712,7 @@ export abstract class Backend implements ContextHost {
   // ── From outside ─────────────────────────────────────────────────────────────────────────────────────────────
 
   cancel(): void {
-    if (this.#running) this.#interruptWith(canceled())
+    if (this.#running) this.#interrupts.interrupt(canceled())
     else {
       this.attempt?.cancel()
       this.passage?.cancel?.()
@@ -822,31 +722,20 @@ export abstract class Backend implements ContextHost {
   takeOver(): void {
     if (this.attempt?.takeOver() === true) throw canceled()
   }
-  #interruptWith(error: SqlError): void {
-    this.#interrupt ??= error
-    this.waits.wake()
-  }
 
   endReader(): void {
-    this.terminateWith(
-      sqlError('40001', 'terminating connection due to conflict with recovery', {
-        severity: 'FATAL',
-        detail: 'User query might have needed to see row versions that must be removed.',
-        hint: 'In a moment you should be able to reconnect to the database and repeat your command.',
-      }),
-    )
+    this.terminateWith(termination('old snapshot'))
   }
   terminate(): void {
-    this.terminateWith(sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' }))
+    this.terminateWith(termination('command'))
   }
   /** On a replica, where DROP DATABASE cannot wait for the sessions. */
   loseDatabase(): void {
-    const fields = { severity: 'FATAL', detail: 'User was connected to a database that must be dropped.' } as const
-    this.terminateWith(sqlError('57P04', 'terminating connection due to conflict with recovery', fields))
+    this.terminateWith(termination('dropped database'))
   }
   terminateWith(error: SqlError): void {
-    if (this.#terminated !== undefined) return
-    this.#terminated = error
+    if (this.#interrupts.terminated !== undefined) return
+    this.#interrupts.terminated = error
     this.waits.wake()
     if (!this.#running) {
       // One that is closing may be dropping its temporary objects.
@@ -870,12 +759,12 @@ export abstract class Backend implements ContextHost {
     // Its client hears how it has ended.
     if (committing !== undefined) return Promise.allSettled([committing]).then(() => this.close())
     this.#closed = true
-    clearTimeout(this.#statementTimer)
+    this.#interrupts.setTimeout(0)
     clearTimeout(this.#idleTimer)
     for (const portal of this.portals.values()) this.extended.closePortalNow(portal)
     if (this.transaction.block !== 'idle' || this.transaction.txn !== undefined) this.transaction.rollback()
     this.counters.sessionMs += (clockMicros() - this.startedAt) / 1000
-    if (this.#terminated !== undefined) this.counters.killed++
+    if (this.#interrupts.terminated !== undefined) this.counters.killed++
     for (const hook of this.onEnd) hook()
     // Whoever waits for an advisory lock of the session finds its temporary objects gone.
     const finish = (): void => {
@@ -903,7 +792,6 @@ export abstract class Backend implements ContextHost {
 
 /** What a session keeps for life. */
 const OF_CONNECTION: ReadonlySet<SettingContext> = new Set(['backend', 'superuser-backend'])
-const canceled = (): SqlError => sqlError('57014', 'canceling statement due to user request')
 
 const IDLE_STATES = { I: 'idle', T: 'idle in transaction', E: 'idle in transaction (aborted)' } as const
 const LEVELS = ['debug5', 'debug4', 'debug3', 'debug2', 'debug1', 'debug', 'log', 'info', 'notice', 'warning', 'error']

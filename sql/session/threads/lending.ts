@@ -5,6 +5,7 @@
  *
  *     a connection that keeps asking → offer → the next look: lent, or forgotten       no offers and no loans: no timer
  */
+
 import type { Kv, OtherThreads } from '../../../storage/kv/kv.ts'
 import { sharedCounter } from '../../access/row-numbers.ts'
 import type { CatalogStore } from '../../catalog/store/store.ts'
@@ -12,9 +13,10 @@ import { Attempt } from '../../executor/exchange/attempt.ts'
 import { Gate } from '../../executor/exchange/loans.ts'
 import type { Thread, Threads } from '../../executor/exchange/threads.ts'
 import { sqlError } from '../../types/error.ts'
-import type { Backend, Lender } from '../backend.ts'
+import type { Backend } from '../backend.ts'
 import { clockMicros } from '../call-context.ts'
 import type { Lendable } from '../session.ts'
+import type { Lender } from '../shared.ts'
 import { balance } from './balance.ts'
 import { Loan } from './loan.ts'
 import { coreToLend, PairingTrial } from './pairing.ts'
@@ -35,7 +37,7 @@ interface Lent {
   recall(): void
 }
 
-export class Lending implements Lender, OtherThreads {
+export class Lending implements Lender<Backend>, OtherThreads {
   readonly #threads: Threads
   readonly #kv: Kv
   readonly #catalogs: CatalogStore
