@@ -37,7 +37,7 @@ import {
 import { Bites } from './pace.ts'
 import { expressionsOf } from './plan-walk.ts'
 import { soughtInWith } from './scan/hashed-with.ts'
-import { compileScanLoop, isLoopedScan } from './scan/scan.ts'
+import { compileScanLoop, isLoopedScan } from './scan/scan-loop.ts'
 import { filtered, inBatches } from './simple.ts'
 
 type Join = Extract<Plan, { kind: 'hash-join' | 'merge-join' | 'nested-loop' }>

@@ -32,7 +32,7 @@ import {
 } from '../operator.ts'
 import { mayStop } from '../plan-walk.ts'
 import { compileLateColumns, isNarrow, type LateColumns } from '../scan/late-columns.ts'
-import { compileScanLoop } from '../scan/scan.ts'
+import { compileScanLoop } from '../scan/scan-loop.ts'
 import { inBatches } from '../simple.ts'
 import { rowOrder, sortColumns } from '../sort/order.ts'
 import { Top, writeCandidate } from '../sort/top.ts'

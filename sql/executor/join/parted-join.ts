@@ -18,7 +18,7 @@ import { batchBytes, hashMemoryBytes, heldRowBytes } from '../memory/memory.ts'
 import type { Encoder, SpillFile } from '../memory/spill.ts'
 import { type Execution, Pause, type RowBatch, SLICE_OVER, type Step, type Steps } from '../operator.ts'
 import { isReadAbove, readsColumn } from '../plan-walk.ts'
-import { compileScanLoop, isLoopedScan, type ScanLoop } from '../scan/scan.ts'
+import { compileScanLoop, isLoopedScan, type ScanLoop } from '../scan/scan-loop.ts'
 import { DifferingValues, differingColumns } from './differing.ts'
 import { PartKeys, Parts } from './parts.ts'
 import {

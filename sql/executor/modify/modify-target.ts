@@ -13,7 +13,8 @@ import type { Plan } from '../../plan/plan.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, type MutableRow, type Operator, Pause, type Steps } from '../operator.ts'
 import { expressionsOf, mayStop } from '../plan-walk.ts'
-import { compilePoint, type IndexScan, indexOf, pointKey } from '../scan/scan.ts'
+import { type IndexScan, indexOf, pointKey } from '../scan/index-bounds.ts'
+import { compilePoint } from '../scan/scan.ts'
 import { keepsKey, newestPlace, placeNow } from './recheck.ts'
 
 const MODIFICATIONS = Symbol('data-modifying operators begun')

@@ -21,7 +21,8 @@ import { inBatches } from '../simple.ts'
 import { proposedRows } from './bitmap.ts'
 import { boundValue } from './bound-value.ts'
 import { rowsOfKeys } from './index-pages.ts'
-import { compilePages, type ScanPlan } from './scan.ts'
+import { compilePages } from './scan.ts'
+import type { ScanPlan } from './scan-source.ts'
 
 type NearestScan = Extract<Plan, { kind: 'nearest-scan' }>
 

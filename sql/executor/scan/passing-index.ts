@@ -13,7 +13,7 @@ import { RowList } from '../../vector/row-list.ts'
 import { BATCH_ROWS, type Execution, Pause, SLICE_OVER } from '../operator.ts'
 import { nextRows } from '../pace.ts'
 import { isOfValue } from './bound-value.ts'
-import type { LoopBody, Pages } from './scan.ts'
+import type { LoopBody, Pages } from './scan-source.ts'
 import type { Sought } from './sought.ts'
 
 /** Nothing is built for fewer scans, or before they have read so many rows. */

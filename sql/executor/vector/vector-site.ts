@@ -9,7 +9,8 @@ import type { RowList } from '../../vector/row-list.ts'
 import type { VectorIndexSpec } from '../../vector/vector-index.ts'
 import type { Compiled } from '../env.ts'
 import type { Execution, Instrument, MutableRow, Steps } from '../operator.ts'
-import type { compileKeys, compilePages } from '../scan/scan.ts'
+import type { compileKeys } from '../scan/index-keys.ts'
+import type { compilePages } from '../scan/scan.ts'
 
 export type VectorScan = Extract<Plan, { kind: 'vector-scan' }>
 /** Adds the rows that another index names. */
