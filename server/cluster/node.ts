@@ -39,7 +39,7 @@ import { KvError } from '../../storage/range/errors.ts'
 import { ConfigError } from '../config/config.ts'
 import { hasArrivals } from '../socket-pump.ts'
 import type { ThreadLine } from './far/messages.ts'
-import { addressOf, type Contact } from './members/contact.ts'
+import { addressOf, type Contact, warnOfOtherHost } from './members/contact.ts'
 import { Copies } from './members/copies.ts'
 import { Entrance } from './members/entrance.ts'
 import { type Identity, type Member, writeIdentity } from './members/identity.ts'
@@ -196,6 +196,7 @@ export class Node implements Cluster {
   async start(isNew: boolean, isCopy: boolean, snapshot?: Snapshot, waitsOn = () => false): Promise<void> {
     const { log } = this.#options
     await this.#enter(isNew && !isCopy, snapshot)
+    if (!this.#options.isProgram) warnOfOtherHost(this.#roster.contacts(), this.#self, this.#contact, log)
     if (this.#isWitness) {
       this.database.absence = sqlError('57P03', 'this node is a witness: it votes, and has no data', {
         severity: 'FATAL',

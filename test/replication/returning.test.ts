@@ -35,6 +35,11 @@ test('a replica follows on when it begins to listen for other machines', { timeo
   await ask(first, 'insert into t values (1)')
   await untilAnswer(again, 'table t', [[1]])
   await untilAnswer(first, "select address from alopex_nodes where name = 'second'", [[`127.0.0.1:${again.port}`]])
+  await ask(first, 'insert into t values (2)')
+  await untilAnswer(again, 'table t order by 1', [[1], [2]])
+  await again.stop()
+  const renamed = await start('second', '--advertise', 'localhost')
+  await expect.poll(() => renamed.said).toContain('look for this one at 127.0.0.1, not at localhost')
 })
 
 test("a copy of a running member's folder ends, and the member goes on", { timeout: LIMIT_MS }, async () => {
