@@ -273,8 +273,10 @@ async function toClient(
 }
 
 const fileError = (error: unknown, path: string, verb: 'reading' | 'writing'): SqlError => {
-  const { code } = error as NodeJS.ErrnoException
+  if (error instanceof SqlError) return error
+  const { code, syscall } = error as NodeJS.ErrnoException
   const [state, text] = fileErrorWords(error)
+  if (syscall === 'write') return sqlError(state, `could not write to COPY file: ${text}`)
   const hint =
     verb === 'writing'
       ? 'COPY TO instructs the PostgreSQL server process to write a file.'
@@ -309,6 +311,8 @@ async function toFile(session: Backend, portal: Portal, writer: CopyWriter, sink
     full ??= Promise.race([failure, new Promise<void>((resolve) => file.once('drain', resolve))]).then(() => {
       full = undefined
     })
+    // After the last row nobody waits for it: `failure` tells.
+    full.catch(() => {})
   }
   try {
     await Promise.race([failure, new Promise<void>((resolve) => file.once('open', () => resolve()))])
@@ -322,7 +326,8 @@ async function toFile(session: Backend, portal: Portal, writer: CopyWriter, sink
     const tail = writer.tail()
     if (tail !== undefined) write(tail)
     flush()
-    await Promise.race([failure, new Promise<void>((resolve) => file.end(() => resolve()))])
+    // The callback of `end` would come before the error of a last write.
+    await Promise.race([failure, new Promise<void>((resolve) => file.end().once('close', resolve))])
   } catch (error) {
     file.destroy()
     throw error
@@ -348,8 +353,13 @@ const copyProgress = (node: CopyStmt, relation: Oid, counts: () => Readonly<Reco
   parameters: () => ({ ...counts(), 5: node.is_from === true ? 1 : 2, 6: node.filename === undefined ? 3 : 1 }),
 })
 
-/** 0 where it cannot be told: reading the file says what is wrong. */
-const sizeOf = (path: string): number => statSync(path, { throwIfNoEntry: false })?.size ?? 0
+function sizeOf(path: string): number {
+  try {
+    return statSync(path).size
+  } catch (error) {
+    throw fileError(error, path, 'reading')
+  }
+}
 
 async function copyFrom(
   session: Backend,
@@ -386,8 +396,10 @@ async function copyFrom(
     return await copyFrom(session, node, call, { ...b, catalog: session.catalog }, options)
   txn.beginStatement()
   const newTarget = () => new Target(session, table, columns, b, node.whereClause)
-  let target = newTarget()
   const { filename } = node
+  // Before the file is opened: the error of a stream that nobody reads would end the process.
+  const total = filename === undefined ? 0 : sizeOf(filename)
+  let target = newTarget()
   const isParquet = options.format === 'parquet'
   const source =
     filename === undefined
@@ -421,7 +433,7 @@ async function copyFrom(
     const { openParquet, parquetRows, receiveParquet } = await import('./parquet/read.ts')
     const file = await (filename === undefined ? receiveParquet(next) : openParquet(filename)).catch(
       (error: unknown) => {
-        throw filename === undefined || error instanceof SqlError ? error : fileError(error, filename, 'reading')
+        throw filename === undefined ? error : fileError(error, filename, 'reading')
       },
     )
     try {
@@ -460,7 +472,6 @@ async function copyFrom(
       target.close()
     }
   }
-  const total = node.filename === undefined ? 0 : sizeOf(node.filename)
   const progress = copyProgress(node, table.oid, () => ({
     1: bytes,
     2: total,
