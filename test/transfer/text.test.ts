@@ -240,8 +240,8 @@ test("a spreadsheet's empty rows and cells stay nothing", async () => {
 
 test('NA and NO are countries, unless something says that they are answers', async () => {
   expect(await load('id,country,answer,agrees\n1,NA,NA,NO\n2,NO,NO,NO\n3,NULL,YES,\n')).toEqual({
-    types: 'id integer, country text, answer boolean, agrees boolean',
-    rows: ['(1,NA,,f)', '(2,NO,f,f)', '(3,NULL,t,)'],
+    types: 'id integer, country text, answer boolean, agrees text',
+    rows: ['(1,NA,,NO)', '(2,NO,f,NO)', '(3,NULL,t,)'],
   })
 })
 
@@ -314,6 +314,15 @@ test('amounts in several currencies, and codes that begin with E, stay text', as
     types: 'mixed text, same integer, seat text',
     rows: ['($5,5,E5)', '(€5,6,E12)'],
   })
+})
+
+test('codes and streets are neither numbers nor dates', async () => {
+  const text = 'part,street,size,day\n12E3,1 Market 12,1e3,1 Sept 12\n1204,2 Junction 14,1.5,2. Januar 2014\n'
+  expect(await load(text)).toEqual({
+    types: 'part text, street text, size numeric, day date',
+    rows: ['(12E3,"1 Market 12",1000,2012-09-01)', '(1204,"2 Junction 14",1.5,2014-01-02)'],
+  })
+  expect((await load('n,ok\n12E3,NO\n', {}, 'CREATE TABLE people (n numeric, ok bool)')).rows).toEqual(['(12000,f)'])
 })
 
 test('a first row of numbers is a header only above an index that counts', async () => {

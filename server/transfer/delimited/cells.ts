@@ -54,8 +54,22 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 ])
 export const truthOf = (cell: string): string | undefined => WORDS.get(cell.trim().toLowerCase())
 
-const MONTHS = ['jan', 'feb', 'mar', 'apr', 'may', 'jun', 'jul', 'aug', 'sep', 'oct', 'nov', 'dec']
-const MONTH = String.raw`(?<month>jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\.?`
+/** With the spellings of other languages that begin alike. Each may be cut short, down to three letters. */
+const MONTHS = [
+  'january januari janvier janeiro',
+  'february februarie febrero febbraio',
+  'march mars marzo marts martie marca marco marec maret',
+  'aprile aprilie',
+  'mayo',
+  'june junio junho junij juny',
+  'july juliol julho julij',
+  'augusti augustus',
+  'september septembre septiembre septembrie',
+  'october octobre octubre octombrie',
+  'november novembre noviembre novembro',
+  'december decembre decembrie',
+].map((names) => names.split(' '))
+const MONTH = String.raw`(?<month>[a-z]{3,})\.?`
 const TIME = String.raw`(?:(?:T|,?\s+)(?<hour>\d{1,2}):(?<minute>\d{2})(?::(?<second>\d{2}(?:[.,]\d{1,6})?))?\s*(?<half>[ap]\.?m\.?)?\s*(?<zone>Z|UTC|[-+]\d{2}(?::?\d{2})?)?)?`
 const dated = (day: string): RegExp => new RegExp(`^${day}${TIME}$`, 'i')
 const YEAR_FIRST = dated(String.raw`(?<year>\d{4})(?<mark>[-/.])(?<month>\d{1,2})\k<mark>(?<day>\d{1,2})`)
@@ -85,9 +99,13 @@ export function momentOf(cell: string, days: DayOrder): Moment | undefined {
     .map((pattern) => pattern.exec(text)?.groups)
     .find((groups) => groups !== undefined)
   if (found === undefined) return undefined
-  const named = MONTHS.indexOf(found.month!.toLowerCase())
-  return momentFrom(found, Number(found.day), named < 0 ? Number(found.month) : named + 1)
+  const month = Number(found.month) || monthCalled(found.month!.toLowerCase())
+  return month === 0 ? undefined : momentFrom(found, Number(found.day), month)
 }
+
+/** From 1; 0: none. */
+const monthCalled = (word: string): number =>
+  MONTHS.findIndex((names) => names.some((name) => name.startsWith(word))) + 1
 
 type Parts = Readonly<Record<string, string | undefined>>
 function momentFrom(parts: Parts, day: number, month: number): Moment | undefined {

@@ -27,6 +27,8 @@ export interface FoundColumn {
   readonly mayBeAddresses?: true
   /** It is text because its dates may all be versions. */
   readonly mayBeVersions?: true
+  /** It is text because what would be numbers or booleans may all be codes. */
+  readonly mayBeCodes?: true
 }
 
 const KINDS = ['boolean', 'point', 'comma', 'dmy', 'mdy'] as const
@@ -35,6 +37,8 @@ type Kind = (typeof KINDS)[number]
 const AGREEING = 3
 const INT4_MAX = 2 ** 31 - 1
 const INT8_DIGITS = 18
+/** 12E3 is a seat or a part more often than 12000: programs write an exponent with a point or a sign. */
+const CODE = /^\d+(?:e\d+)?$/i
 const VERSION = /^[1-9]\d*\.[1-9]\d*\.[1-9]\d*$/
 /** With points and a short year, a day or month nearly always has two digits. */
 const UNLIKE_DATE = /^(?:\d\.\d\d?|\d\d\.\d)\.\d\d$/
@@ -51,9 +55,10 @@ class ColumnStudy {
   #isLong = false
   /** Nan is also a name. */
   #hasDigits = false
-  /** NA beside nothing but NO: codes of countries, for all that one can tell. Text loses nothing. */
-  #hasNamibia = false
+  /** Nothing but NO: a country, for all that one can tell. Text loses nothing. */
   #isAllNorway = true
+  #isAllCodes = true
+  #hasLetterInCode = false
   /** 192.168.178.100 is also a number with points between its thousands. */
   #isAllAddresses = true
   #isAllLists = true
@@ -68,9 +73,10 @@ class ColumnStudy {
   #suspect: { readonly cell: Cell; followers: number } | undefined
 
   add(text: string, line: number): void {
-    this.#hasNamibia ||= text.trim() === 'NA'
     if (isNothing(text)) return
     this.#isAllNorway &&= text.trim() === 'NO'
+    this.#isAllCodes &&= CODE.test(text.trim())
+    this.#hasLetterInCode ||= this.#isAllCodes && /e/i.test(text)
     this.#isAllAddresses &&= isIPv4(text.trim())
     this.#isAllLists &&= /^\d+(?:,\d+)*$/.test(text)
     this.#isAllVersions &&= VERSION.test(text.trim())
@@ -137,7 +143,8 @@ class ColumnStudy {
     if (decimal === '.' && this.isOnly('comma', 'point') && this.#isAllLists) return { type: 'text' }
     if (this.#isAllAddresses && this.cells > 0 && possible.has('comma') && decimal !== '.')
       return { type: 'text', mayBeAddresses: true }
-    if (this.#isAllAddresses || (this.#hasNamibia && this.#isAllNorway)) return { type: 'text' }
+    if (this.#isAllAddresses) return { type: 'text' }
+    if (this.#isAllNorway || (this.#isAllCodes && this.#hasLetterInCode)) return { type: 'text', mayBeCodes: true }
     if (possible.has('boolean')) return { type: 'boolean' }
     if (this.#hasDigits && (possible.has('point') || possible.has('comma'))) {
       if (this.#otherCurrency !== undefined) return { type: 'text', slip: this.#otherCurrency }

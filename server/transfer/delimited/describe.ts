@@ -41,6 +41,8 @@ export function describe(understood: Understood): string {
     )
   for (const { name } of columns.filter(({ mayBeVersions }) => mayBeVersions))
     lines.push(`${name} is text because all its cells may be versions: for dates, make the table first`)
+  for (const { name } of columns.filter(({ mayBeCodes }) => mayBeCodes))
+    lines.push(`${name} is text because all its cells may be codes: for another type, make the table first`)
   return lines.join('\n')
 }
 
