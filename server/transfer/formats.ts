@@ -14,11 +14,6 @@ export interface Format {
 export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 export const literal = (text: string): string => `'${text.replaceAll("'", "''")}'`
 export const nameOf = ({ schema, name }: Pick<Table, 'schema' | 'name'>): string => `${quoted(schema)}.${quoted(name)}`
-/** As a user says it: with its schema, or in public. */
-export function tableCalled(name: string): Pick<Table, 'schema' | 'name'> {
-  const [schema, own] = name.includes('.') ? (name.split('.', 2) as [string, string]) : ['public', name]
-  return { schema, name: own }
-}
 /** After FROM: its partitions' rows are its own, those of tables that inherit from it are not. */
 export const ownRows = (table: Table): string => `${table.isPartitioned === true ? '' : 'ONLY '}${nameOf(table)}`
 export const listed = ({ columns }: Table): string => `(${columns.map(quoted).join(', ')})`

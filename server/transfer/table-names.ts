@@ -7,6 +7,16 @@ interface Named {
 const PART = '"(?:[^"]|"")+"|[^".]+'
 const PARTS = new RegExp(String.raw`^(?:(${PART})\.)?(${PART})$`)
 
+const unquoted = (part: string): string => (part.startsWith('"') ? part.slice(1, -1).replaceAll('""', '"') : part)
+
+/** One that need not be there yet. Without a schema it is in public. */
+export function tableCalled(said: string): Named {
+  const [, schema = 'public', name] = PARTS.exec(said) ?? []
+  if (name !== undefined) return { schema: unquoted(schema), name: unquoted(name) }
+  const dot = said.indexOf('.')
+  return { schema: dot < 0 ? schema : said.slice(0, dot), name: said.slice(dot + 1) }
+}
+
 /** `matches` compares what is not in quotes. A name that has quotes of its own comes first. */
 export function tablesCalled<T extends Named>(
   tables: readonly T[],
@@ -17,6 +27,6 @@ export function tablesCalled<T extends Named>(
   const [, schema, name] = PARTS.exec(said) ?? []
   if (found.length > 0 || name === undefined) return found
   const fits = (part: string, own: string): boolean =>
-    part.startsWith('"') ? part.slice(1, -1).replaceAll('""', '"') === own : matches(part, own)
+    part.startsWith('"') ? unquoted(part) === own : matches(part, own)
   return tables.filter((table) => fits(name, table.name) && (schema === undefined || fits(schema, table.schema)))
 }

@@ -38,6 +38,10 @@ test('rows go into the table that is named, and into no other', async () => {
   expect(await rowsIn(client, 'a')).toEqual(['(1)'])
   expect(await rowsIn(client, 'b')).toEqual(['(1)', '(1)', '(2)', '(2)'])
   expect(await rowsIn(client, 'fresh')).toEqual(['(1)'])
+  await importTables(client, { from: lines, table: '"New.one"' }, QUIET)
+  for (const table of ['"public"."New.one"', 'public.New.one'])
+    await importTables(client, { from: parquet, table, append: true }, QUIET)
+  expect(await rowsIn(client, '"New.one"')).toHaveLength(3)
 })
 
 test('a partitioned table goes as one, with all its rows', async () => {
