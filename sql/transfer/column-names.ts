@@ -17,3 +17,13 @@ export function allowedNames(names: readonly string[], present: readonly string[
     name === '' || (isSystemName(name) && !present.includes(name)) ? freeName(name || `column_${i + 1}`, taken) : name,
   )
 }
+
+/** A query may give one name several times: `id`, `id_2`. */
+export function distinctNames(names: readonly string[]): readonly string[] {
+  const taken = new Set(names)
+  return names.map((name, i) => {
+    const own = names.indexOf(name) === i ? name : freeName(name, taken)
+    taken.add(own)
+    return own
+  })
+}

@@ -1,5 +1,5 @@
 /** COPY to and from Parquet files: DuckDB reads what is written, and what is read is what was written. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance, type JS } from '@duckdb/node-api'
@@ -261,4 +261,20 @@ test('what a file calls JSON is checked', async () => {
      glJkzMAAAAFgIZHBkcJgAcFQwZNQAGEBkYAXgVAhYCFmYWbiY6JggpLBUEFQAVAgAVABUQFQIAPBYKGQYZJgACAAAAFmYWAiYIFm4AKCBwYXJx
      dWV0LWNwcC1hcnJvdyB2ZXJzaW9uIDI1LjAuMRkcHAAAAIwAAABQQVIx`)
   await expect(readAs('json', file)).rejects.toMatchObject({ code: '22P02' })
+})
+
+test('columns of one name keep their own values, and a filter finds NaN', async () => {
+  const db = await open()
+  const file = temporaryFile()
+  await db.execute(`COPY (SELECT unnest('{1,NaN}'::real[]) AS a, 2 AS a, 'x' AS a_2) TO '${file}' (FORMAT parquet)`)
+  expect(await duck(`FROM '${file}' WHERE a > 5`)).toEqual([{ a: Number.NaN, a_3: 2, a_2: 'x' }])
+})
+
+test.each([30, 40])('a group of 37 rows that claims %i is refused', async (rows) => {
+  const file = await duckFile('range AS x FROM range(37)')
+  const bytes = readFileSync(file)
+  // The last 64-bit field of that value, as Thrift writes it.
+  bytes[bytes.lastIndexOf(Buffer.from([0x16, 2 * 37])) + 1] = 2 * rows
+  writeFileSync(file, bytes)
+  await expect(readAs('int', file)).rejects.toThrow('are missing')
 })

@@ -15,6 +15,7 @@ import {
   parquetScan,
   parquetSchema,
   type SchemaElement,
+  type SchemaTree,
 } from 'hyparquet'
 import { getSchemaPath } from 'hyparquet/src/schema.js'
 import { compressors, decompressLz4Raw } from 'hyparquet-compressors'
@@ -128,6 +129,7 @@ export async function* parquetRows(
     parsers: PARSERS,
     geoparquet: false,
   })
+  if ((scan.ranges.at(-1)?.rowEnd ?? 0) < metadata.num_rows) throw damaged(new Error('rows are missing'))
   for (const { rowStart, rowEnd } of scan.ranges) {
     const data: ArrayLike<unknown>[] = []
     for (const { element } of sources)
@@ -136,6 +138,8 @@ export async function* parquetRows(
           throw damaged(error)
         }),
       )
+    const lacking = sources.find((source, i) => !isWhole(data[i]!, rowEnd - rowStart, source))
+    if (lacking !== undefined) throw damaged(new Error(`values of column "${lacking.element.name}" are missing`))
     for (let from = rowStart; from < rowEnd; from += BATCH_ROWS) {
       const rows: MutableRow[] = Array.from({ length: Math.min(BATCH_ROWS, rowEnd - from) }, () => [])
       takes.forEach((take, i) => {
@@ -153,6 +157,13 @@ export async function* parquetRows(
     }
   }
 }
+
+/** hyparquet leaves undefined what a damaged page lacks. Only in a nested column can that mean NULL. */
+const isWhole = (values: ArrayLike<unknown>, rows: number, { children, element }: SchemaTree): boolean =>
+  values.length === rows &&
+  (children.length > 0 ||
+    element.repetition_type === 'REPEATED' ||
+    !(Array.isArray(values) && values.includes(undefined)))
 
 /** Long names are cut as SQL cuts them, unless two would become one. */
 function shortened(names: readonly string[]): readonly string[] {

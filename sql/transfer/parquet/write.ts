@@ -10,6 +10,7 @@ import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { TypeContext } from '../../types/type.ts'
 import type { Row } from '../../types/value.ts'
+import { distinctNames } from '../column-names.ts'
 import type { CopyWriter } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
 import { arrowSchema } from './arrow.ts'
@@ -32,11 +33,13 @@ export function parquetWriter(
   context: TypeContext,
   metadata: string | undefined,
 ): CopyWriter {
+  // The writer finds a column's type by its name.
+  const names = distinctNames(columns.map(({ name }) => name))
   const forms = columns.map(({ type, typmod }) => formOf(type, typmod, context))
   const bytes = new ByteWriter()
   const schemaBy = (leafOf: (form: Form) => Leaf): SchemaElement[] => [
     { name: 'root', num_children: columns.length },
-    ...columns.flatMap(({ name }, i) => elementsOf(name, leafOf(forms[i]!), forms[i]!.isList === true)),
+    ...names.flatMap((name, i) => elementsOf(name, leafOf(forms[i]!), forms[i]!.isList === true)),
   ]
   const carried = metadata === undefined ? [] : [{ key: METADATA_KEY, value: metadata }]
   // A NULL takes a column's fixed length away: pyarrow cannot read one among such lists.
@@ -57,13 +60,13 @@ export function parquetWriter(
     return taken
   }
   const flush = (): void => {
-    const columnData = columns.map(({ name }, i) => ({
+    const columnData = names.map((name, i) => ({
       name,
       data: data[i]!,
-      // Of bytes that stand for something else the smallest is not the smallest value.
-      statistics: forms[i]!.declared === undefined,
+      // Of bytes that stand for something else the smallest is not the smallest value. Bounds leave NaN out, so readers would skip it.
+      statistics: forms[i]!.declared === undefined && !holds(data[i], Number.NaN),
       // The writer's dictionary has one entry for both zeros.
-      ...(hasNegativeZero(data[i]) && { encoding: 'PLAIN' as const }),
+      ...(holds(data[i], -0) && { encoding: 'PLAIN' as const }),
     }))
     void file.write({ columnData, rowGroupSize: GROUP_ROWS })
     data = columns.map(() => [])
@@ -96,12 +99,12 @@ export function parquetWriter(
       if (rows > 0) flush()
       file.schema = schemaBy(({ leaf, declared }) => declared ?? leaf)
       if (lengths.some((length) => length !== undefined))
-        carried.push(arrowSchema(columns.map(({ name }, i) => ({ name, form: forms[i]!, length: lengths[i] }))))
+        carried.push(arrowSchema(names.map((name, i) => ({ name, form: forms[i]!, length: lengths[i] }))))
       void file.finish()
       return take()
     },
   }
 }
 
-const hasNegativeZero = (value: unknown): boolean =>
-  Array.isArray(value) ? value.some(hasNegativeZero) : Object.is(value, -0)
+const holds = (value: unknown, number: number): boolean =>
+  Array.isArray(value) ? value.some((each) => holds(each, number)) : Object.is(value, number)
