@@ -2,6 +2,8 @@
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { allSettings } from '../../sql/session/settings/definitions.ts'
+import { StatementStatistics } from '../../sql/session/statistics/statement-statistics.ts'
+import { oid } from '../../storage/keys/brand.ts'
 import { collect } from './collect.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
@@ -115,6 +117,14 @@ test('statements, by their text without its constants', async () => {
   expect(shown).toMatch(/select id from counted where id in \(\$1, \$2, \$3\)\|1\|3\|t/)
   await db.ask('select pg_stat_statements_reset(userid, dbid, queryid) from pg_stat_statements where calls = 2')
   expect(await db.ask("select count(*) from pg_stat_statements where query like '%one%'")).toMatch(/^0$/m)
+})
+
+test('long statements are not hoarded, and do not crowd out short ones', () => {
+  const statistics = new StatementStatistics()
+  const texts = Array.from({ length: 100 }, (_, i) => 'x'.repeat(2 ** 20 + i))
+  for (const text of ['select', ...texts]) statistics.record(text, oid(1), oid(1), 1, 1)
+  expect(statistics.forgotten).toBeGreaterThan(80)
+  expect(statistics.of('select', oid(1), oid(1)).calls).toBe(1)
 })
 
 test('every setting says whether it works', async () => {

@@ -10,8 +10,10 @@ import { countRun, type Runs } from '../../executor/exchange/loans.ts'
 import { normalize } from '../../parser/parser.ts'
 import { clockMicros } from '../call-context.ts'
 
-/** Texts that are kept; the least recently used go first. */
+/** Texts that are kept; those that ran least go first. */
 const TEXTS_MAX = 5000
+/** Of all texts but the newest: a load by INSERT would else be kept whole. */
+const CHARACTERS_MAX = 16 << 20
 
 export class StatementCounts {
   readonly user: Oid
@@ -50,13 +52,15 @@ export class StatementStatistics {
   forgotten = 0
   /** Microseconds since 2000-01-01 UTC. */
   resetAt = clockMicros()
-  /** By text; in the order of their last use. */
+  #characters = 0
   readonly #texts = new Map<string, StatementCounts[]>()
 
   of(text: string, user: Oid, database: Oid): StatementCounts {
     let all = this.#texts.get(text)
     if (all === undefined) {
       if (this.#texts.size >= TEXTS_MAX) this.#forget()
+      if (this.#characters > CHARACTERS_MAX) this.#forgetLong()
+      this.#characters += text.length
       this.#texts.set(text, (all = []))
     }
     let counts: StatementCounts | undefined
@@ -71,10 +75,23 @@ export class StatementStatistics {
 
   /** Takes away the texts that ran least. */
   #forget(): void {
-    const calls = (all: readonly StatementCounts[]): number => all.reduce((sum, each) => sum + each.calls, 0)
     const rarest = [...this.#texts].sort(([, a], [, b]) => calls(a) - calls(b)).slice(0, TEXTS_MAX / 20)
-    for (const [text] of rarest) this.#texts.delete(text)
+    for (const [text] of rarest) this.#delete(text)
     this.forgotten += rarest.length
+  }
+
+  /** Takes away the texts that use most room for each run. */
+  #forgetLong(): void {
+    for (const [text] of [...this.#texts].sort(([a, ofA], [b, ofB]) => calls(ofA) / a.length - calls(ofB) / b.length)) {
+      if (this.#characters <= CHARACTERS_MAX * 0.75) return
+      this.#delete(text)
+      this.forgotten++
+    }
+  }
+
+  #delete(text: string): void {
+    this.#texts.delete(text)
+    this.#characters -= text.length
   }
 
   /** One record for all texts that differ in constants only. */
@@ -98,12 +115,13 @@ export class StatementStatistics {
   reset(matches: (counts: StatementCounts, query: string) => boolean): void {
     for (const [text, all] of this.#texts) {
       const left = all.filter((each) => !matches(each, (all[0]!.query ??= normalized(text))))
-      if (left.length === 0) this.#texts.delete(text)
+      if (left.length === 0) this.#delete(text)
       else if (left.length < all.length) this.#texts.set(text, left)
     }
   }
 }
 
+const calls = (all: readonly StatementCounts[]): number => all.reduce((sum, each) => sum + each.calls, 0)
 const normalized = (text: string): string => normalize(text.trim()).replace(/\s*;$/, '')
 
 /** The number that a command's tag ends with: 'SELECT 3', 'INSERT 0 3'. 0 without one. */
