@@ -51,6 +51,15 @@ export class BackupError extends Error {
   override readonly name = 'BackupError'
 }
 
+/** A file's contents are lost, to every backup that lists them. */
+export class LostFileError extends BackupError {
+  readonly sha256: string
+  constructor({ name, sha256 }: StoredFile, what: string) {
+    super(`${name} ${what}`)
+    this.sha256 = sha256
+  }
+}
+
 const checksumOf = (backup: Backup): string => createHash('sha256').update(JSON.stringify(backup)).digest('hex')
 
 export class Archive {
@@ -148,9 +157,9 @@ export class Archive {
       }
     } catch (error) {
       const missing = (error as NodeJS.ErrnoException).code === 'ENOENT'
-      throw new BackupError(`${file.name} ${missing ? 'is missing from the backup' : 'cannot be read'}: ${path}`)
+      throw new LostFileError(file, `${missing ? 'is missing from the backup' : 'cannot be read'}: ${path}`)
     }
-    if (hash.digest('hex') !== file.sha256) throw new BackupError(`${file.name} is damaged in the backup: ${path}`)
+    if (hash.digest('hex') !== file.sha256) throw new LostFileError(file, `is damaged in the backup: ${path}`)
   }
 
   /** Its contents stay until the next sweep. */

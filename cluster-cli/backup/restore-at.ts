@@ -1,5 +1,5 @@
 /**
- * A store as it was at a moment: the newest backup from before, and on top of it what was committed up to then. A version names its
+ * A store as it was at a moment: the newest sound backup from before, and on top of it what was committed up to then. A version names its
  * commit's moment, so a transaction is there as a whole or not at all.
  *
  * Servers whose changes were kept one after the other, as before and after a restore, are one history, and the time chooses among them.
@@ -13,7 +13,7 @@ import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
 import { restoreFormer } from '../../storage/kv/former-state.ts'
-import { type Archive, BackupError } from './archive.ts'
+import { type Archive, BackupError, LostFileError } from './archive.ts'
 import { changesAfter, type Frame, followedPeriod, type Period, reachOf } from './changes.ts'
 import { type Base, locate } from './locate.ts'
 import { readMoment, showTime } from './moment.ts'
@@ -28,7 +28,7 @@ export interface Restored extends Checked {
 export interface Choosing {
   /** The name of any backup of the server that is meant. */
   readonly backup?: string | undefined
-  /** Told before anything is written whose backup is taken, if none was named and the folder has others'. */
+  /** Told before anything is written whose backup is taken, if none was named and the folder has others'; and of each damaged one. */
   readonly warn?: (line: string) => void
 }
 
@@ -44,16 +44,33 @@ export async function restoreAt(
   const { sources, unreadable } = await readSources(archive)
   const sourceOf = (name: string) => sources.filter((source) => source.some((each) => each.name === name))
   const among = backup === undefined ? sources : sourceOf((await archive.read(backup)).name)
-  const { name, after, store, until } = await wayTo(archive, { sources: among, unreadable }, time)
+  let way = await wayTo(archive, { sources: among, unreadable }, time)
+  let usable = sourceOf(way.name)[0]!
   if (backup === undefined && sources.length > 1) {
-    await refuseRivals(archive, sourceOf(name)[0]!, sources)
-    const mixed = await ofMixedFolder(archive, name)
+    await refuseRivals(archive, usable, sources)
+    const mixed = await ofMixedFolder(archive, way.name)
     if (mixed !== undefined) warn?.(mixed)
   }
-  const checked = await restoreBackup(archive, name, data, progress, (folder) =>
-    replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
-  )
-  return { ...checked, at: showTime(time) }
+  for (;;) {
+    const { name, after, store, until } = way
+    try {
+      const checked = await restoreBackup(archive, name, data, progress, (folder) =>
+        replay(changesAfter(archive.folder, store, after, until), until, folder, progress),
+      )
+      return { ...checked, at: showTime(time) }
+    } catch (error) {
+      if (!(error instanceof LostFileError)) throw error
+      const damage = `backup ${name}: ${error.message}`
+      usable = usable.filter((each) => each.backup.files.every(({ sha256 }) => sha256 !== error.sha256))
+      way = await wayTo(archive, { sources: [usable], unreadable: ['no older backup can take its place'] }, time).catch(
+        (refusal: unknown) => {
+          throw refusal instanceof BackupError ? new BackupError(`${damage}\n${refusal.message}`) : refusal
+        },
+      )
+      progress.end()
+      warn?.(`${damage}. Starting from backup ${way.name} instead`)
+    }
+  }
 }
 
 /** From the newest backup whose changes reach the time: another node's or server's may have none. */

@@ -1,7 +1,7 @@
 /** Whose backup `restore --at` takes where a folder has the changes of several servers. */
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -104,4 +104,25 @@ test('a server and the one that was restored in its place are one history', PATI
   const { data, stderr } = restore(archive, '--at', after)
   expect(stderr).toContain(`backup ${restored.name} is of`)
   expect(await rowsIn(data)).toEqual(['after', 'before'])
+})
+
+test('an older backup takes the place of a damaged one', PATIENT, async () => {
+  const archive = new Archive(join(folder, 'damaged'))
+  const server = await start()
+  await ask(server, 'create table t (s text)')
+  const followed = await follow(server, archive.folder)
+  await followed.insert('between')
+  spawnSync(process.execPath, [COMMAND, 'backup', archive.folder, '-h', server.host, '-p', `${server.port}`])
+  const time = await followed.insert('after')
+  await followed.stop()
+  const pathsOf = async (name?: string) =>
+    (await archive.read(name)).backup.files.map(({ sha256 }) => archive.contentsPath(sha256))
+  const older = await pathsOf(followed.name)
+  writeFileSync((await pathsOf()).find((path) => !older.includes(path))!, 'damaged')
+
+  const { data, stderr } = restore(archive.folder, '--at', time)
+  expect(stderr).toContain(`Starting from backup ${followed.name} instead`)
+  expect(await rowsIn(data)).toEqual(['after', 'between'])
+  rmSync(older[0]!)
+  expect(restore(archive.folder, '--at', time).stderr).toMatch(/is missing.*no older backup/s)
 })
