@@ -69,6 +69,13 @@ test.each([
   expect(await logged(...all)).toEqual(expected.map((sql) => `LOG statement: ${sql}`))
 })
 
+test('a change is logged however it is run', async () => {
+  const changes = ['prepare p as update t set i = i', 'execute p', 'explain analyze execute p']
+  expect(await logged('set log_statement = mod', ...changes, 'explain execute p')).toEqual(
+    changes.map((sql) => `LOG statement: ${sql}`),
+  )
+})
+
 test('durations, with the statement where that is not there yet', async () => {
   await embedded.ask('set log_min_duration_statement = 0')
   said.length = 0
@@ -88,6 +95,13 @@ test('the extended protocol: the name of what is executed, and its parameters', 
   await session.execute('', 0, sink)
   await session.sync(sink)
   expect(said).toEqual(["LOG execute two: select $1::text, $2::int | detail: parameters: $1 = 'it''s', $2 = NULL"])
+  for (const [length, detail] of [[3, "parameters: $1 = 'it''...', $2 = NULL"], [0]]) {
+    await logged(`set log_parameter_max_length = ${length}`)
+    await session.bind('', 'two', [], [Buffer.from("it's"), null], [])
+    await session.execute('', 0, sink)
+    await session.sync(sink)
+    expect(said[0]!.split(' | detail: ')[1]).toBe(detail)
+  }
 })
 
 test('a lock that is waited for long, and its end', async () => {

@@ -21,7 +21,7 @@ const WORKS: ReadonlySet<string> = new Set(
    min_parallel_table_scan_size parallel_leader_participation force_parallel_mode
    enable_seqscan enable_sort escape_string_warning extra_float_digits hba_file huge_pages idle_in_transaction_session_timeout
    idle_session_timeout listen_addresses lock_timeout log_autovacuum_min_duration log_connections
-   log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_temp_files
+   log_disconnections log_duration log_error_verbosity log_line_prefix log_lock_waits log_parameter_max_length log_temp_files
    log_min_duration_statement log_min_error_statement log_min_messages log_statement maintenance_work_mem
    max_connections max_prepared_transactions max_wal_size password_encryption port quote_all_identifiers role row_security search_path session_authorization
    session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file standard_conforming_strings statement_timeout

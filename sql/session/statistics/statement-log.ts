@@ -9,9 +9,12 @@
  *     ERROR:  relation "itms" does not exist at character 15           log_min_messages; warnings and notices too
  *     STATEMENT:  SELECT * FROM itms                                   log_min_error_statement
  */
+import type { Node } from '@pgsql/types'
 import type { LongWait } from '../../../storage/kv/kv.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { tagOf } from '../../parser/parser.ts'
 import { type Notice, SqlError } from '../../types/error.ts'
+import { clipBytes } from '../../types/text/chars.ts'
 import type { TypeContext } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
 import type { Portal } from '../portal.ts'
@@ -59,13 +62,21 @@ const DEFINES =
 const CHANGES: ReadonlySet<string> = new Set(['InsertStmt', 'UpdateStmt', 'DeleteStmt', 'MergeStmt', 'TruncateStmt'])
 
 /** The least value of log_statement that shows it. */
-function classOf({ tag, node }: Statement): SessionSettings['quick']['logStatement'] {
+function classOf(node: Node, prepared: LogHost['prepared'] | undefined): SessionSettings['quick']['logStatement'] {
+  if ('PrepareStmt' in node) return classOf(node.PrepareStmt.query!, prepared)
+  if ('ExplainStmt' in node && node.ExplainStmt.options?.some(isAnalyze))
+    return classOf(node.ExplainStmt.query!, prepared)
+  const executed = 'ExecuteStmt' in node ? prepared?.get(node.ExecuteStmt.name!) : undefined
+  // One step only: by the protocol a statement can be prepared that executes itself.
+  if (executed !== undefined) return classOf(executed.statement.node, undefined)
+  const tag = tagOf(node)
   if (DEFINES.test(tag)) return 'ddl'
   if ('SelectStmt' in node && node.SelectStmt.intoClause !== undefined) return 'ddl'
   if (CHANGES.has(tag) || ('CopyStmt' in node && node.CopyStmt.is_from === true)) return 'mod'
   return 'all'
 }
 
+const isAnalyze = (option: Node): boolean => 'DefElem' in option && option.DefElem.defname === 'analyze'
 const CLASSES = ['none', 'ddl', 'mod', 'all'] as const
 
 interface LogHost {
@@ -112,7 +123,7 @@ export class StatementLog {
     this.#portal = portal
     const { logStatement } = this.#session.settings.quick
     if (logStatement === 'none' || this.#isSaid) return
-    if (CLASSES.indexOf(classOf(statement)) > CLASSES.indexOf(logStatement)) return
+    if (CLASSES.indexOf(classOf(statement.node, this.#session.prepared)) > CLASSES.indexOf(logStatement)) return
     this.#isSaid = true
     this.#log('info', this.#text(), { detail: this.#parameters() })
   }
@@ -219,11 +230,15 @@ export class StatementLog {
   #parameters(): string | undefined {
     const portal = this.#portal
     if (portal === undefined || portal.parameters.length === 0) return undefined
+    const bytesMax = this.#session.settings.number('log_parameter_max_length')
+    if (bytesMax === 0) return undefined
     const types = portal.prepared?.parameterTypes ?? portal.statement.givenTypes
     const text = (value: Value, i: number): string => {
       if (value === null) return 'NULL'
       const type = this.#session.catalog.type(types[i]!)
-      return `'${type.output(value, this.#session.context).replaceAll("'", "''")}'`
+      const whole = type.output(value, this.#session.context)
+      const shown = bytesMax < 0 ? whole : clipBytes(whole, bytesMax)
+      return `'${shown.replaceAll("'", "''")}${shown.length < whole.length ? '...' : ''}'`
     }
     return `parameters: ${portal.parameters.map((value, i) => `$${i + 1} = ${text(value, i)}`).join(', ')}`
   }
