@@ -225,6 +225,10 @@ function sorted(options: Raw, settings: SettingsSaid): Source {
   }
 }
 
+/** The last of each name, in whichever case it is written. */
+const strongest = <T>(settings: readonly (readonly [string, T])[]): Map<string, T> =>
+  new Map(new Map(settings.map((setting) => [setting[0].toLowerCase(), setting])).values())
+
 const variableOf = (name: string): string => `ALOPEX_${name.toUpperCase().replaceAll('-', '_')}`
 const PASSWORD = 'ALOPEX_PASSWORD'
 /** All that are looked at. */
@@ -288,10 +292,13 @@ export function readWhatIsRight(
   const data = attempt(() => text(said('data'))) ?? (replicaPort === undefined ? './data' : `./data-${replicaPort}`)
   const fromSystem = readFile(systemFileOf(data), true, attempt)
   places.splice(2, 0, fromSystem.options)
-  const settings = new Map([...fromFile.settings, ...fromSystem.settings, ...flags.settings])
+  const settings = strongest([...fromFile.settings, ...fromSystem.settings, ...flags.settings])
 
   type Name = (typeof OPTIONS)[number]['name']
   const textOf = (name: Name): string | undefined => attempt(() => text(said(name)))
+  // PostgreSQL's way to say "none", which ALTER SYSTEM takes.
+  const pathOf = (name: Name): string | undefined =>
+    said(name)?.value === '' && said(name)?.origin !== `--${name}` ? undefined : textOf(name)
   const numberOf = (name: Name, min: number, max: number): number | undefined => {
     const number = said(name)
     return number && attempt(() => integer(number, min, max))
@@ -302,7 +309,7 @@ export function readWhatIsRight(
   if (maxConnections !== undefined)
     settings.set('max_connections', { ...said('max-connections')!, value: String(maxConnections) })
   const port = numberOf('port', 0, 65_535) ?? 5432
-  const [tlsCert, tlsKey, tlsCa] = [textOf('tls-cert'), textOf('tls-key'), textOf('tls-ca')]
+  const [tlsCert, tlsKey, tlsCa] = [pathOf('tls-cert'), pathOf('tls-key'), pathOf('tls-ca')]
   const tls = attempt(() => tlsFiles(tlsCert, tlsKey, tlsCa, settings.get('ssl')))
   settings.delete('ssl')
   const passwordFile = textOf('password-file')
@@ -311,7 +318,7 @@ export function readWhatIsRight(
     host: said('host')?.value === '' ? '' : (textOf('host') ?? '127.0.0.1'),
     data,
     tempDir: textOf('temp-dir'),
-    socketDir: textOf('socket-dir'),
+    socketDir: pathOf('socket-dir'),
     logLevel: attempt(() => level(said('log-level'))) ?? 'info',
     ...(tls ?? { tlsCert, tlsKey, tlsCa }),
     hba: textOf('hba'),
@@ -439,7 +446,7 @@ function readFile(name: string, mayLack: boolean, attempt: Attempt): Source {
     attempt(() => {
       if (key === 'settings') {
         if (typeof value !== 'object' || value === null) throw new ConfigError(`${where}: settings must be a table`)
-        for (const [setting, content] of Object.entries(value)) {
+        for (const [setting, content] of dottedEntries(value)) {
           const line = lineOf(text, setting, key)
           const origin = `${name}:${line}: ${setting}`
           const said = attempt(() => scalar(content, origin).toString())
@@ -458,6 +465,14 @@ function readFile(name: string, mayLack: boolean, attempt: Attempt): Source {
   }
   return sorted(options, settings)
 }
+
+/** To TOML, `hnsw.ef_search = 100` without quotes is a table with one key. */
+const dottedEntries = (table: object, prefix = ''): (readonly [string, unknown])[] =>
+  Object.entries(table).flatMap(([key, value]) =>
+    typeof value === 'object' && !Array.isArray(value) && Object.keys(value).length > 0
+      ? dottedEntries(value, `${prefix}${key}.`)
+      : [[prefix + key, value] as const],
+  )
 
 function contentOf(name: string): string {
   try {

@@ -4,7 +4,7 @@
  *
  *     ALTER SYSTEM → alopex.auto.toml → reload → new sessions at once, others between two statements
  */
-import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { parse as parseToml, stringify as printToml } from 'smol-toml'
 import type { Configuration } from '../../sql/session/settings/configuration.ts'
@@ -128,7 +128,7 @@ export class ServerConfiguration implements Configuration {
   /** Whole or not at all, whatever happens to the machine. */
   #write(settings: Record<string, unknown>): void {
     const next = `${this.#file}.tmp`
-    durably(next, 'w', (file) => writeSync(file, `${HEADER}${printToml({ settings })}\n`))
+    durably(next, 'w', (file) => writeFileSync(file, `${HEADER}${printToml({ settings })}\n`))
     renameSync(next, this.#file)
     durably(dirname(this.#file), 'r', () => {})
   }

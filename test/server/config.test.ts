@@ -215,3 +215,12 @@ test('the log: one line an entry, whatever is in it', () => {
   expect(lines[1]).toMatch(/ERROR: {2}it broke\n\tError: a reason\n\t {4}at /)
   expect(lines).toHaveLength(2)
 })
+
+test('what ALTER SYSTEM has written neither stops a start nor overrules a flag', () => {
+  writeFileSync(
+    join(folder, 'alopex.auto.toml'),
+    '[settings]\nTimeZone = "CET"\nssl_ca_file = ""\nunix_socket_directories = ""\n',
+  )
+  const config = read(['--data', folder, '--config', file('[settings]\ntimezone = "EST"\n'), '-c', 'timezone=UTC'])
+  expect([config.tlsCa, config.socketDir, ...config.settings.values()]).toEqual([undefined, undefined, 'UTC'])
+})
