@@ -98,6 +98,21 @@ test('a wrong value in a file keeps what was there, and the others are taken', a
   )
 })
 
+test("a reload brings settings of one's own to the sessions that have not set them", async () => {
+  const [plain, own] = [await connect(), await connect()]
+  const after = async (line: string) => {
+    writeFileSync(file, `[settings]\n${line}\n`)
+    await plain('select pg_reload_conf()')
+    return [await plain('show app.mode'), await own('show app.mode')].flat(2)
+  }
+  expect(await after('"app.mode" = "a"')).toEqual(['a', 'a'])
+  await own("set app.mode = 'a'")
+  await plain("select set_config('app.mode', 'local', true)")
+  expect(await after('app.mode = "b"')).toEqual(['b', 'a'])
+  await own('reset app.mode')
+  expect(await after('')).toEqual(['', ''])
+})
+
 test('ALTER SYSTEM refuses as PostgreSQL does', async () => {
   const run = await connect()
   const refused = async (sql: string): Promise<string> =>

@@ -127,7 +127,8 @@ export class SessionSettings {
   changes = 0
   readonly #base = new Map<string, Base>()
   readonly #values = new Map<string, string>()
-  readonly #custom = new Map<string, string>()
+  /** Names of one's own, which stay known once they were set. Undefined: no SET is in force. */
+  readonly #custom = new Map<string, string | undefined>()
   #undo: Undo[] = []
   #onReport: (name: string, before: string) => void = () => {}
   /** Values that are not kept here but asked for (transaction_isolation …). */
@@ -142,7 +143,7 @@ export class SessionSettings {
       const definition = settingDefinition(name)
       if (definition === undefined) {
         if (!name.includes('.')) throw unrecognized(name)
-        this.#custom.set(name.toLowerCase(), value)
+        this.#custom.set(name.toLowerCase(), undefined)
         this.#base.set(name.toLowerCase(), { value, place })
         continue
       }
@@ -163,14 +164,25 @@ export class SessionSettings {
     for (const name of new Set([...this.#base.keys(), ...next.keys()])) {
       const definition = settingDefinition(name)
       const base = this.#base.get(name)
-      if (definition === undefined || name === 'role' || !mayChange(definition)) continue
+      if (name === 'role' || (definition !== undefined && !mayChange(definition))) continue
       if (base !== undefined && !OF_SERVER.has(base.place.source)) continue
       const layer = next.get(name)
+      if (definition === undefined) {
+        this.#reloadCustom(name, layer)
+        continue
+      }
       const before = this.get(name)
       if (layer === undefined) this.#base.delete(name)
       else this.#base.set(name, { value: canonical(definition, layer[1], this.live), place: layer[2] ?? FROM_FILE })
       this.#changed(definition, before)
     }
+  }
+
+  #reloadCustom(name: string, layer: Layer | undefined): void {
+    this.changes++
+    if (!this.#custom.has(name)) this.#custom.set(name, undefined)
+    if (layer === undefined) this.#base.delete(name)
+    else this.#base.set(name, { value: layer[1], place: layer[2] ?? FROM_FILE })
   }
 
   /** Called when `role` or `session_authorization` has another value: set, or as it was before. */
@@ -186,9 +198,9 @@ export class SessionSettings {
   get(name: string): string {
     const definition = settingDefinition(name)
     if (definition === undefined) {
-      const custom = this.#custom.get(name.toLowerCase())
-      if (custom === undefined) throw unrecognized(name)
-      return custom
+      const lower = name.toLowerCase()
+      if (!this.#custom.has(lower)) throw unrecognized(name)
+      return this.#custom.get(lower) ?? this.#base.get(lower)?.value ?? ''
     }
     const computed = this.computed.get(definition.name)
     if (computed !== undefined) return computed.get()
@@ -229,20 +241,20 @@ export class SessionSettings {
       if (isIdentity) last.push([name, this.get(name)])
       else yield [name, this.get(name)]
     }
-    yield* this.#custom
+    for (const name of this.#custom.keys()) yield [name, this.get(name)]
     yield* last.sort(([a], [b]) => (a < b ? 1 : -1))
   }
   /** All is as the layers said. Who has taken on another role once has `is_superuser` among the values for good. */
   get isUntouched(): boolean {
     if (this.#values.size > 0) return false
-    for (const [name, value] of this.#custom) if (this.#base.get(name)?.value !== value) return false
+    for (const name of this.#custom.keys()) if (this.#base.get(name)?.value !== this.get(name)) return false
     return true
   }
   /** A SET is in force. The traces that SET LOCAL and RESET leave do not count. */
   get hasOwnValues(): boolean {
     return (
       [...this.#values.keys()].some((name) => name !== 'is_superuser') ||
-      [...this.#custom].some(([name, value]) => value !== (this.#base.get(name)?.value ?? ''))
+      [...this.#custom].some(([name, value]) => value !== undefined && value !== (this.#base.get(name)?.value ?? ''))
     )
   }
   /** What the client asked for when it connected: RESET goes back to it. */
@@ -265,9 +277,7 @@ export class SessionSettings {
       checkCustom(name)
       this.changes++
       this.#remember(lower, this.#custom.get(lower), local)
-      if (value === undefined) {
-        this.#custom.set(lower, this.#base.get(lower)?.value ?? '')
-      } else this.#custom.set(lower, value)
+      this.#custom.set(lower, value)
       return
     }
     checkContext(definition, isPrivileged)
@@ -384,9 +394,7 @@ export class SessionSettings {
     const definition = settingDefinition(undo.name)
     if (definition === undefined) {
       this.changes++
-      // A name of one's own stays known once it was set.
-      if (undo.before === undefined) this.#custom.set(undo.name, '')
-      else this.#custom.set(undo.name, undo.before)
+      this.#custom.set(undo.name, undo.before)
       return
     }
     const before = this.get(definition.name)
