@@ -69,6 +69,11 @@ function post({ url, database, token, is_vouched }: Target, record: object): Pro
         isConnected = true
       }),
     )
+    // Without a listener the request would end with neither an answer nor an error.
+    request.on('upgrade', ({ statusCode }, socket) => {
+      socket.destroy()
+      resolve(deliveryOf(statusCode!, ''))
+    })
     request.on('error', fail).end(JSON.stringify(record))
   })
 }

@@ -7,6 +7,7 @@ import { decode, ExtData, encode } from '@msgpack/msgpack'
 import fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { deliver } from '../../server/sagas/deliver.ts'
 import { payloadOf } from '../../server/sagas/payload.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
@@ -366,4 +367,17 @@ test('a target may take longer than a session may be idle', async () => {
   await sql(first, `alter database hasty set idle_session_timeout = '500ms'`)
   const steps = [step(await relay(() => new Promise((resolve) => setTimeout(resolve, 1500, true))))]
   expect((await http(first, 'POST /v1/saga?database=hasty', { steps })).json.state).toBe('committed')
+})
+
+test('a target that switches protocols is not waited for', async () => {
+  const server = createServer((_, response) =>
+    response.writeHead(101, { connection: 'upgrade', upgrade: 'websocket' }).end(),
+  ).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => void server.close())
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  expect(await deliver({ url, database: null, token: null, is_vouched: true }, {}, false)).toMatchObject({
+    kind: 'unknown',
+    error: expect.stringContaining('answered 101'),
+  })
 })
