@@ -29,8 +29,8 @@ export async function viewSnapshot(file: string, port: number, page = PAGE): Pro
       response.writeHead(403).end()
       return
     }
-    const name = new URL(request.url ?? '/', 'http://localhost').pathname.slice(1) || 'index.html'
-    if (name === encodeURIComponent(basename(file))) sendPart(file, request, response)
+    const name = (request.url ?? '/').split('?')[0]!.slice(1) || 'index.html'
+    if (name === encodeURIComponent(basename(file)) && existsSync(file)) sendPart(file, request, response)
     else if (!scripts.has(name)) response.writeHead(404).end()
     else sendFile(join(page, name), response)
   })

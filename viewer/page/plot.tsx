@@ -2,6 +2,7 @@
 import { useEffect, useRef } from 'preact/hooks'
 import Chart from 'uplot'
 import 'uplot/dist/uPlot.min.css'
+import { parsed } from '../values.ts'
 import type { Answer } from '../viewer.ts'
 
 const NUMBERS: ReadonlySet<number> = new Set([20, 21, 23, 700, 701, 1700])
@@ -18,8 +19,12 @@ export function Plot({ answer }: { answer: Answer }) {
     const [first] = columns
     const isTime = TIMES.has(first!.type)
     const hasPlaces = columns.length > 1 && (isTime || NUMBERS.has(first!.type))
-    const at = (text: string | null): number => (isTime ? Date.parse((text ?? '').replace(' ', 'T')) / 1000 : Number(text))
-    const sorted = hasPlaces ? [...rows].sort((a, b) => at(a[0]!) - at(b[0]!)) : rows
+    const at = (text: string | null): number => Number(parsed(text, first!.type) ?? Number.NaN) / (isTime ? 1000 : 1)
+    // NULL and infinity have no place on the axis.
+    const points = rows
+      .map((row, i) => ({ row, x: hasPlaces ? at(row[0]!) : i + 1 }))
+      .filter(({ x }) => Number.isFinite(x))
+      .sort((a, b) => a.x - b.x)
     const drawn = columns.flatMap(({ type }, i) => (NUMBERS.has(type) && (i > 0 || columns.length === 1) ? [i] : []))
     const chart = new Chart(
       {
@@ -36,8 +41,8 @@ export function Plot({ answer }: { answer: Answer }) {
         ],
       },
       [
-        sorted.map((row, i) => (hasPlaces ? at(row[0]!) : i + 1)),
-        ...drawn.map((column) => sorted.map((row) => (row[column] === null ? null : Number(row[column])))),
+        points.map(({ x }) => x),
+        ...drawn.map((column) => points.map(({ row }) => (row[column] === null ? null : Number(row[column])))),
       ],
       place.current!,
     )
