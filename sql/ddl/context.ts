@@ -31,6 +31,7 @@ import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
 import { followExtensions } from './privileges/extension-grants.ts'
 import { lockRoles } from './privileges/role-locks.ts'
+import { objectsIn, vacantSchemas } from './tables/temporary-schemas.ts'
 import { lockLabels } from './types/enum-labels.ts'
 
 export interface Ddl {
@@ -374,9 +375,8 @@ function temporaryNamespace(ddl: Ddl): Oid {
     'T',
     `permission denied to create temporary tables in database "${editor.databaseName}"`,
   )
-  const taken = new Set<Oid>()
-  for (const other of session.server.backends.values())
-    if (other.databaseOid === session.databaseOid) taken.add(other.tempNamespace)
+  const free = vacantSchemas(session, editor)
+  for (const { namespace } of objectsIn(editor, free)) free.delete(namespace)
   let row: NamespaceRow | undefined
   for (let n = 1; row === undefined; n++) {
     const name = `pg_temp_${n}`
@@ -384,7 +384,7 @@ function temporaryNamespace(ddl: Ddl): Oid {
     if (found === undefined) {
       row = { oid: editor.nextOid(), name, owner: oid(10) }
       editor.put('namespace', row)
-    } else if (!taken.has(found.oid)) row = found
+    } else if (free.has(found.oid)) row = found
   }
   session.tempNamespace = row.oid
   const made = row.oid

@@ -1,17 +1,17 @@
 /**
  * Temporary tables end with their session, or do what ON COMMIT says at the end of each transaction. A session drops its
- * own in a transaction of its own when it closes; what a process that died has left is dropped by whoever takes the schema.
+ * own in a transaction of its own when it closes; what a process that died has left is dropped with a later session's first one.
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, NamespaceRow, RelationRow } from '../../catalog/catalog.ts'
-import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
+import { CLASS } from '../../catalog/classes.ts'
 import type { Backend } from '../../session/backend.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import { beginDdl, creationNamespace, type Ddl } from '../context.ts'
-import type { ObjectAddress } from '../drop/depend.ts'
 import { dropAll } from '../drop/drop.ts'
 import { replaceStorage } from './storage.ts'
+import { objectsIn, sessionsOfDatabase, vacantSchemas } from './temporary-schemas.ts'
 import { validateForeignKey } from './validate.ts'
 
 /** At the end of this transaction (drop), or of every one (delete). */
@@ -36,7 +36,9 @@ function emptyAtCommit(made: Ddl): void {
   watching.add(session)
   session.hooks.everyCommit.add(async () => {
     if (session.tempNamespace === 0 || session.transaction.txn?.hasWrites !== true) return
-    const tables = ownTables(session).filter((row) => row.onCommit === 'delete')
+    const tables = [...session.catalog.ownAll('relation')].filter(
+      (row) => row.namespace === session.tempNamespace && row.onCommit === 'delete',
+    )
     if (tables.length === 0) return
     const ddl = beginDdl(session, made.call, made.statement)
     for (const row of tables) replaceStorage(ddl, row)
@@ -52,39 +54,11 @@ function wholeKey(table: RelationRow, key: ConstraintRow): ConstraintRow {
   return parent === undefined ? key : wholeKey(table, parent)
 }
 
-const ownTables = (session: Backend): RelationRow[] =>
-  [...session.catalog.ownAll('relation')].filter(
-    (row) =>
-      row.session !== undefined && row.namespace === session.tempNamespace && row.kind !== 'i' && row.kind !== 'c',
-  )
-
 /** Drops everything in the temporary schema: the session is closing, or DISCARD TEMP. */
 async function dropTemporary(ddl: Ddl): Promise<void> {
   if (ddl.session.tempNamespace === 0) return
-  const targets = [
-    ...ownTables(ddl.session).map((row) => ({ classOid: CLASS.relation, object: row.oid, sub: 0 })),
-    ...othersOf(ddl),
-  ]
+  const targets = objectsIn(ddl.editor, new Set([ddl.session.tempNamespace]))
   if (targets.length > 0) await dropAll(ddl, targets)
-}
-
-const KINDS = ['function', 'operator', 'collation', 'search-configuration', 'search-dictionary'] as const
-
-/** What is in the schema beside tables and their types. */
-function othersOf({ editor, session }: Ddl): ObjectAddress[] {
-  const others = KINDS.flatMap((kind) =>
-    [...editor.ownAll(kind)]
-      .filter((row) => row.namespace === session.tempNamespace)
-      .map((row) => ({ classOid: CLASS_OF[kind], object: row.oid, sub: 0 })),
-  )
-  const types = [...editor.ownAll('type')].filter(
-    (row) =>
-      row.namespace === session.tempNamespace &&
-      !row.isArray &&
-      row.kind !== 'm' &&
-      (row.kind !== 'c' || editor.relation(row.relation)?.kind === 'c'),
-  )
-  return [...others, ...types.map((row) => ({ classOid: CLASS.type, object: row.oid, sub: 0 }))]
 }
 
 /** The schema of a new object that is no relation. In the temporary one it ends with the session. */
@@ -96,13 +70,11 @@ export async function objectNamespace(ddl: Ddl, schema: string | undefined): Pro
 
 const prepared = new WeakSet<Backend>()
 
-/** Before a session's first temporary object: what an earlier owner of the schema left goes, and its own will go when it closes. */
+/** Before a session's first temporary object: it will go when it closes. */
 export async function prepareTemporary(ddl: Ddl): Promise<void> {
   const { session } = ddl
   if (prepared.has(session)) return
-  const left = ownTables(session).filter((row) => row.session !== session.pid)
-  const leftTargets = [...left.map((row) => ({ classOid: CLASS.relation, object: row.oid, sub: 0 })), ...othersOf(ddl)]
-  if (leftTargets.length > 0) await dropAll(ddl, leftTargets)
+  await dropAbandoned(ddl)
   prepared.add(session)
   session.onClose = () => dropAtClose(session, ddl)
   session.dropTemporary = async () => {
@@ -110,6 +82,19 @@ export async function prepareTemporary(ddl: Ddl): Promise<void> {
     await dropTemporary(now)
     await now.editor.settled()
   }
+}
+
+/** Until their transactions end. Another session would only wait for them. */
+const clearing = new WeakSet<Backend>()
+
+async function dropAbandoned(ddl: Ddl): Promise<void> {
+  const { session, editor } = ddl
+  if (sessionsOfDatabase(session).some((other) => clearing.has(other))) return
+  const left = objectsIn(editor, vacantSchemas(session, editor))
+  if (left.length === 0) return
+  clearing.add(session)
+  session.hooks.ended.push(() => clearing.delete(session))
+  await dropAll(ddl, left)
 }
 
 async function dropAtClose(session: Backend, made: Ddl): Promise<void> {

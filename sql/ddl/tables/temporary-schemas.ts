@@ -1,0 +1,51 @@
+/**
+ * The schemas pg_temp_1, pg_temp_2 … pass from session to session. One in which a dead process has left something goes to nobody
+ * until it is empty: whoever clears it may roll back, and would have a stranger's tables.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
+import type { Backend } from '../../session/backend.ts'
+import type { ObjectAddress } from '../drop/depend.ts'
+
+const KINDS = ['function', 'operator', 'collation', 'search-configuration', 'search-dictionary'] as const
+
+export const sessionsOfDatabase = ({ server, databaseOid }: Backend): Backend[] =>
+  [...server.backends.values()].filter((other) => other.databaseOid === databaseOid)
+
+/** Those that no session has. */
+export function vacantSchemas(session: Backend, catalog: Catalog): Set<Oid> {
+  const temporary = [...catalog.ownAll('namespace')].filter(({ name }) => name.startsWith('pg_temp_'))
+  const vacant = new Set(temporary.map(({ oid }) => oid))
+  for (const { tempNamespace } of sessionsOfDatabase(session)) vacant.delete(tempNamespace)
+  return vacant
+}
+
+/** Without what goes with another of them, such as indexes and row types. */
+export function objectsIn(
+  catalog: Catalog,
+  schemas: ReadonlySet<Oid>,
+): (ObjectAddress & { readonly namespace: Oid })[] {
+  if (schemas.size === 0) return []
+  const inside = <Row extends Placed>(rows: Iterable<Row>): Row[] =>
+    [...rows].filter((row) => schemas.has(row.namespace))
+  const addresses = (classOid: ObjectAddress['classOid'], rows: readonly Placed[]) =>
+    rows.map(({ oid, namespace }) => ({ classOid, object: oid, sub: 0, namespace }))
+  const relations = inside(catalog.ownAll('relation')).filter(
+    ({ session, kind }) => session !== undefined && kind !== 'i' && kind !== 'c',
+  )
+  const types = inside(catalog.ownAll('type')).filter(
+    ({ isArray, kind, relation }) =>
+      !isArray && kind !== 'm' && (kind !== 'c' || catalog.relation(relation)?.kind === 'c'),
+  )
+  return [
+    ...addresses(CLASS.relation, relations),
+    ...KINDS.flatMap((kind) => addresses(CLASS_OF[kind], inside(catalog.ownAll(kind)))),
+    ...addresses(CLASS.type, types),
+  ]
+}
+
+interface Placed {
+  readonly oid: Oid
+  readonly namespace: Oid
+}
