@@ -140,22 +140,23 @@ export function compileFusedJoin(plan: Plan, env: CompileEnv, ordinary: () => Op
 
 function* joinedRows(loop: RowLoop<{ out: RowBatch }>, x: Execution): Steps {
   const state = { out: [] as RowBatch }
-  function* made(): Steps {
-    const { out } = state
-    state.out = []
-    for (let at = 0; at < out.length; at += BATCH_ROWS)
-      yield out.length <= BATCH_ROWS ? out : out.slice(at, at + BATCH_ROWS)
-  }
   try {
     for (const pause of loop(x, state)) {
-      if (pause === undefined) yield* made()
+      if (pause === undefined) yield* madeRows(state)
       else yield pause
     }
   } catch (error) {
     // Whoever wants no more than the rows before a failure never hears of it.
-    yield* made()
+    yield* madeRows(state)
     throw error
   }
+}
+
+function* madeRows(state: { out: RowBatch }): Steps {
+  const { out } = state
+  state.out = []
+  for (let at = 0; at < out.length; at += BATCH_ROWS)
+    yield out.length <= BATCH_ROWS ? out : out.slice(at, at + BATCH_ROWS)
 }
 
 /** Source of the whole row, for a body over this plan's rows. */

@@ -40,8 +40,9 @@ export function compileSetOp(plan: SetOp, env: CompileEnv): Operator {
     const table = keyTable(env.catalog, plan.columns)
     const rows: MutableRow[] = []
     const counts: number[] = []
-    const part = partOf(env, plan.columns, depth + 3)
-    const partRow = (row: Row) => part(plan.columns.length === 1 ? row[0]! : row)
+    let part: ReturnType<typeof partOf> | undefined
+    const partRow = (row: Row) =>
+      (part ??= partOf(env, plan.columns, depth + 3))(plan.columns.length === 1 ? row[0]! : row)
     let bytes = 0
     let parts: SpillFile[] | undefined
     const spill = (row: Row) => parts![partRow(row)]!.write(row)

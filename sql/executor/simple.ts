@@ -51,32 +51,50 @@ function* result(targets: Compiled<MutableRow>, filter: Compiled<boolean> | unde
   if (out.length > 0) yield out
 }
 
-export function compileValues(plan: Of<'values'>, env: CompileEnv): Operator {
+/** A row of VALUES that is not all constants. */
+interface ComputedRow {
+  readonly cells: Compiled<MutableRow>
+  /** The rows before it are handed on first. */
+  readonly goesAlone: boolean
+  readonly mayStop: boolean
+}
+
+export function compileValues({ rows }: Of<'values'>, env: CompileEnv): Operator {
   // Each row is evaluated once a run: code of its own would not pay, and constants are copied.
   const once: CompileEnv = { ...env, mode: 'once' }
+  const compile = (cells: readonly Expression[]): ComputedRow => ({
+    cells: compileRow(cells, once),
+    goesAlone: cells.some((cell) => goesRowByRow(cell, once)),
+    mayStop: cells.some((cell) => mayStop(cell, env.catalog)),
+  })
+  const kept: ComputedRow[] = []
+  const computed = (at: number) => (at < BATCH_ROWS ? (kept[at] ??= compile(rows[at]!)) : compile(rows[at]!))
   return {
     run(x) {
-      return values(plan.rows, once, x)
+      return values(rows, computed, x)
     },
   }
 }
-function* values(rows: Of<'values'>['rows'], env: CompileEnv, x: Execution): Steps {
+function* values(rows: Of<'values'>['rows'], computed: (at: number) => ComputedRow, x: Execution): Steps {
   for (let from = 0; from < rows.length; from += BATCH_ROWS) {
     let out: RowBatch = []
-    for (const cells of rows.slice(from, from + BATCH_ROWS)) {
-      const constants = constantsOf(cells)
-      if (constants === undefined && out.length > 0 && cells.some((cell) => goesRowByRow(cell, env))) {
+    for (let at = from; at < Math.min(rows.length, from + BATCH_ROWS); at++) {
+      const constants = constantsOf(rows[at]!)
+      if (constants !== undefined) {
+        out.push(constants)
+        continue
+      }
+      const row = computed(at)
+      if (row.goesAlone && out.length > 0) {
         yield out
         out = []
       }
-      if (constants !== undefined) out.push(constants)
-      else if (!cells.some((cell) => mayStop(cell, env.catalog))) out.push(compileRow(cells, env).bind(x)([]))
-      else {
-        for (const step of result(compileRow(cells, env), undefined, x)) {
+      if (!row.mayStop) out.push(row.cells.bind(x)([]))
+      else
+        for (const step of result(row.cells, undefined, x)) {
           if (step instanceof Pause) yield step
           else out.push(...step)
         }
-      }
     }
     yield out
     if (x.sliceOver()) yield SLICE_OVER

@@ -132,23 +132,10 @@ export function compileRecursiveUnion(plan: Of<'recursive-union'>, env: CompileE
     *run(x) {
       const seen = plan.distinct ? keyTable(env.catalog, plan.columns) : undefined
       let round = new RowStore(x)
-      /** Hands out the new rows of a plan and keeps a copy of them for the next round. */
-      function* collect(steps: Steps): Steps {
-        for (const each of steps) {
-          if (each instanceof Pause) {
-            yield each
-            continue
-          }
-          const fresh = seen === undefined ? each : each.filter((row) => isNew(seen, row))
-          if (fresh.length === 0) continue
-          round.add(fresh.map((row) => row.slice()))
-          yield fresh
-        }
-      }
       const before = x.kept.get(workKey(plan.slot))
-      yield* collect(base.run(x))
+      yield* collect(base.run(x), round, seen)
       if (short !== undefined && round.count <= SHORT_ROUND_ROWS && x.instruments === undefined) {
-        yield* shortRounds(x, short.bind(x), [...round.batches()].flat(), seen)
+        yield* shortRounds(x, short.bind(x), ([] as Row[]).concat(...round.batches()), seen)
         round.close()
         return
       }
@@ -158,12 +145,26 @@ export function compileRecursiveUnion(plan: Of<'recursive-union'>, env: CompileE
         const work = round
         round = new RowStore(x)
         x.kept.set(workKey(plan.slot), work)
-        yield* collect(step.run(x))
+        yield* collect(step.run(x), round, seen)
         work.close()
       }
       round.close()
       x.kept.set(workKey(plan.slot), before)
     },
+  }
+}
+
+/** Hands out the new rows of a plan and keeps a copy of them for the next round. */
+function* collect(steps: Steps, round: RowStore, seen: ReturnType<typeof keyTable> | undefined): Steps {
+  for (const each of steps) {
+    if (each instanceof Pause) {
+      yield each
+      continue
+    }
+    const fresh = seen === undefined ? each : each.filter((row) => isNew(seen, row))
+    if (fresh.length === 0) continue
+    round.add(fresh.map((row) => row.slice()))
+    yield fresh
   }
 }
 

@@ -91,17 +91,29 @@ const mapKey = (key: SortKey, f: (child: Expression) => Expression): SortKey => 
   expression: f(key.expression),
 })
 
+/** The common nodes are not copied for it. */
 export function forEachChild(e: Expression, visit: (child: Expression) => void): void {
-  if (e.kind === 'call') {
-    // The commonest node is not copied for it.
-    passNode()
-    for (const arg of e.args) visit(arg)
-    return
+  passNode()
+  switch (e.kind) {
+    case 'call':
+    case 'and':
+    case 'or':
+    case 'coalesce':
+      for (const arg of e.args) visit(arg)
+      return
+    case 'relabel':
+    case 'coerce-io':
+    case 'not':
+    case 'is-null':
+    case 'field':
+      visit(e.arg)
+      return
+    default:
+      mapChildren(e, (child) => {
+        visit(child)
+        return child
+      })
   }
-  mapChildren(e, (child) => {
-    visit(child)
-    return child
-  })
 }
 
 /** True when `test` holds for the node or any node below it (not inside subqueries' queries). */

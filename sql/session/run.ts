@@ -30,7 +30,7 @@ import type { TableLock } from '../plan/plan.ts'
 import { Calls } from '../types/calls.ts'
 import { withInterludes } from '../types/deadline.ts'
 import { SqlError, sqlError } from '../types/error.ts'
-import { checkHeap } from '../types/heap.ts'
+import { checkHeapOften } from '../types/heap.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { currentRow } from './current-row.ts'
@@ -567,7 +567,7 @@ export class Runner implements Runs {
   readonly #sliceOver = (): boolean => {
     if (!sliceOver()) return false
     this.#session.checkInterrupts()
-    checkHeap()
+    checkHeapOften()
     return true
   }
 

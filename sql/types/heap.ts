@@ -86,6 +86,18 @@ export function checkHeap(wanted = 0): void {
   })
 }
 
+/** In so short a time hardly a megabyte is filled. */
+const UNCHECKED_MS = 0.1
+let checkedAt = 0
+
+/** For work that cannot pause, and so hears at every step that its slice is over. */
+export function checkHeapOften(): void {
+  const now = performance.now()
+  if (now - checkedAt < UNCHECKED_MS) return
+  checkedAt = now
+  checkHeap()
+}
+
 let gc: (() => void) | undefined
 function collect(): void {
   if (gc === undefined) {

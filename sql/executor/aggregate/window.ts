@@ -68,32 +68,9 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
   return {
     *run(x) {
       const samePartition = partition(x)
-      const samePeers = order?.(x)
-      const framesOf = frames(x)
-      const columns = calls.map((call) => call(x))
+      const run = { x, samePeers: order?.(x), framesOf: frames(x), columns: calls.map((call) => call(x)) }
       const memory = new Memory(Math.max(x.workMemBytes, PARTITION_BYTES_MIN), 'window partition')
       let passengers: Passengers | undefined
-      function* withResults(rows: readonly MutableRow[], partitionStart: readonly number[]): Steps {
-        const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
-        let made: Frames | undefined
-        const results = columns.map(() => nulls(rows.length))
-        const filling = columns.map((column, k) => column(stretch, () => (made ??= framesOf(stretch)), results[k]!))
-        const ready = columns.map(() => 0)
-        for (let from = 0; from < rows.length; ) {
-          for (let k = 0; k < filling.length; k++) {
-            while (ready[k] === from) {
-              const { value } = filling[k]!.next()
-              if (value instanceof Pause) yield value
-              else ready[k] = value ?? rows.length
-            }
-          }
-          if (x.sliceOver()) yield SLICE_OVER
-          const batch = takeBatch(rows, results, from, Math.min(rows.length, from + BATCH_ROWS, ...ready))
-          from += batch.length
-          if (passengers === undefined) yield batch
-          else yield* passengers.restore(batch)
-        }
-      }
       /** Of the partition that may go on. */
       let rows: MutableRow[] = []
       let own = 0
@@ -117,15 +94,42 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
             const whole = rows
             rows = whole.splice(starts.at(-1)!)
             memory.bytes = own = 0
-            yield* withResults(whole, starts)
+            yield* withResults(run, whole, starts, passengers)
           }
           if (x.sliceOver()) yield SLICE_OVER
         }
-        if (rows.length > 0) yield* withResults(rows, [0, rows.length])
+        if (rows.length > 0) yield* withResults(run, rows, [0, rows.length], passengers)
       } finally {
         passengers?.close()
       }
     },
+  }
+
+  function* withResults(
+    { x, samePeers, framesOf, columns }: Run,
+    rows: readonly MutableRow[],
+    partitionStart: readonly number[],
+    passengers: Passengers | undefined,
+  ): Steps {
+    const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
+    let made: Frames | undefined
+    const results = columns.map(() => nulls(rows.length))
+    const filling = columns.map((column, k) => column(stretch, () => (made ??= framesOf(stretch)), results[k]!))
+    const ready = columns.map(() => 0)
+    for (let from = 0; from < rows.length; ) {
+      for (let k = 0; k < filling.length; k++) {
+        while (ready[k] === from) {
+          const { value } = filling[k]!.next()
+          if (value instanceof Pause) yield value
+          else ready[k] = value ?? rows.length
+        }
+      }
+      if (x.sliceOver()) yield SLICE_OVER
+      const batch = takeBatch(rows, results, from, Math.min(rows.length, from + BATCH_ROWS, ...ready))
+      from += batch.length
+      if (passengers === undefined) yield batch
+      else yield* passengers.restore(batch)
+    }
   }
 
   function takeBatch(rows: readonly MutableRow[], results: readonly Value[][], from: number, to: number): RowBatch {
@@ -136,6 +140,12 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
   }
 }
 
+interface Run {
+  readonly x: Execution
+  readonly samePeers: Same | undefined
+  readonly framesOf: (stretch: Stretch) => Frames
+  readonly columns: readonly Column[]
+}
 type Same = (a: Row, b: Row) => boolean
 
 /** Adds a batch to the rows of one partition; answers where partitions begin among them all. */
@@ -193,70 +203,88 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
       const input = single ? only(row) : argsOf(row)
       return strict && (single ? input === null : (input as Row).includes(null)) ? undefined : input
     }
-    // No frame reaches into another partition, so each one's first is computed anew.
-    return function* (stretch, framesOf, results) {
-      const { rows } = stretch
-      const frames = framesOf()
-      // Each row's arguments once (a single one bare); undefined: the row takes no part.
-      const inputs: unknown[] = []
-      for (let i = 0; i < rows.length; i++) {
-        inputs.push(inputOf(rows[i]!))
+    return (stretch, frames, results) =>
+      aggregateFrames({ plan, body, single, inputOf, pace }, stretch, frames, results)
+  }
+}
+
+/** An aggregate in one run. */
+interface FrameAggregate {
+  readonly plan: WindowPlan
+  readonly body: ReturnType<ReturnType<typeof plainAggregate>['make']>
+  /** It has one argument. */
+  readonly single: boolean
+  readonly inputOf: (row: Row) => unknown
+  readonly pace: Pace
+}
+
+/** No frame reaches into another partition, so each one's first is computed anew. */
+function* aggregateFrames(
+  { plan, body, single, inputOf, pace }: FrameAggregate,
+  stretch: Stretch,
+  framesOf: () => Frames,
+  results: Value[],
+): ReturnType<Column> {
+  const { rows } = stretch
+  const frames = framesOf()
+  // Each row's arguments once (a single one bare); undefined: the row takes no part.
+  const inputs: unknown[] = []
+  for (let i = 0; i < rows.length; i++) {
+    inputs.push(inputOf(rows[i]!))
+    if (pace.over()) yield SLICE_OVER
+  }
+  const stepOne = (at: number) => {
+    const value = inputs[at]
+    if (value !== undefined) state = body.step(state, value as Value)
+  }
+  const stepMany = (at: number) => {
+    const values = inputs[at]
+    if (values !== undefined) state = body.step(state, ...(values as Value[]))
+  }
+  const step = single ? stepOne : stepMany
+  const inverse = body.inverse?.bind(body)
+  const excludes = plan.exclude !== 'none'
+  let state = body.init()
+  let result: Value = null
+  let bytes = 0
+  let start = 0
+  let end = 0
+  for (let i = 0; i < rows.length; i++) {
+    const from = frames.start[i]!
+    const to = frames.end[i]!
+    if (excludes) {
+      state = body.init()
+      for (const at of framePositions(plan, stretch, frames, i)) {
+        step(at)
         if (pace.over()) yield SLICE_OVER
       }
-      const stepOne = (at: number) => {
-        const value = inputs[at]
-        if (value !== undefined) state = body.step(state, value as Value)
-      }
-      const stepMany = (at: number) => {
+    } else if (i > 0 && from === start && to === end) {
+      results[i] = result
+      continue
+    } else {
+      let anew = from >= end || (from > start && inverse === undefined) || from < start || to < end
+      for (let at = start; at < from && !anew; at++) {
         const values = inputs[at]
-        if (values !== undefined) state = body.step(state, ...(values as Value[]))
+        if (values === undefined) continue
+        state = single ? inverse!(state, values as Value) : inverse!(state, ...(values as Value[]))
+        anew = state === undefined
+        if (pace.over()) yield SLICE_OVER
       }
-      const step = single ? stepOne : stepMany
-      const inverse = body.inverse?.bind(body)
-      const excludes = plan.exclude !== 'none'
-      let state = body.init()
-      let result: Value = null
-      let bytes = 0
-      let start = 0
-      let end = 0
-      for (let i = 0; i < rows.length; i++) {
-        const from = frames.start[i]!
-        const to = frames.end[i]!
-        if (excludes) {
-          state = body.init()
-          for (const at of framePositions(plan, stretch, frames, i)) {
-            step(at)
-            if (pace.over()) yield SLICE_OVER
-          }
-        } else if (i > 0 && from === start && to === end) {
-          results[i] = result
-          continue
-        } else {
-          let anew = from >= end || (from > start && inverse === undefined) || from < start || to < end
-          for (let at = start; at < from && !anew; at++) {
-            const values = inputs[at]
-            if (values === undefined) continue
-            state = single ? inverse!(state, values as Value) : inverse!(state, ...(values as Value[]))
-            anew = state === undefined
-            if (pace.over()) yield SLICE_OVER
-          }
-          if (anew) state = body.init()
-          for (let at = anew ? from : end; at < to; at++) {
-            step(at)
-            if (pace.over()) yield SLICE_OVER
-          }
-        }
-        start = from
-        end = to
-        results[i] = result = body.final(state)
-        bytes += heldBytes(result)
-        if (bytes > BATCH_BYTES) {
-          bytes = 0
-          yield i + 1
-        }
+      if (anew) state = body.init()
+      for (let at = anew ? from : end; at < to; at++) {
+        step(at)
         if (pace.over()) yield SLICE_OVER
       }
     }
+    start = from
+    end = to
+    results[i] = result = body.final(state)
+    bytes += heldBytes(result)
+    if (bytes > BATCH_BYTES) {
+      bytes = 0
+      yield i + 1
+    }
+    if (pace.over()) yield SLICE_OVER
   }
 }
 
@@ -277,17 +305,26 @@ function compileWindowFunction(plan: WindowPlan, call: Call, env: CompileEnv): (
   return (x) => {
     if (body === undefined) throw notSupported(`window function ${row?.name ?? call.function}`)
     const bound = args.map((arg) => arg.bind(x))
-    return function* (stretch, frames, results) {
-      const { rows, partitionStart } = stretch
+    return (stretch, frames, results) => {
+      const { rows } = stretch
       const arg = (index: number, at: number): Value => bound[index]!(rows[at]!)
-      for (let at = 0; at < partitionStart.length - 1; at++) {
-        const p = partitionAt(stretch, at)
-        const resultOf = body({ plan, p, frames, arg })
-        for (let i = p.from; i < p.to; i++) {
-          results[i] = resultOf(i)
-          if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
-        }
-      }
+      return fillPartitions(x, stretch, (p) => body({ plan, p, frames, arg }), results)
+    }
+  }
+}
+
+function* fillPartitions(
+  x: Execution,
+  stretch: Stretch,
+  begin: (p: Partition) => (i: number) => Value,
+  results: Value[],
+): ReturnType<Column> {
+  for (let at = 0; at < stretch.partitionStart.length - 1; at++) {
+    const p = partitionAt(stretch, at)
+    const resultOf = begin(p)
+    for (let i = p.from; i < p.to; i++) {
+      results[i] = resultOf(i)
+      if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
     }
   }
 }

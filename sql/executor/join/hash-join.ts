@@ -94,7 +94,7 @@ function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
     const table = keyTable(env.catalog, keys, true)
     const key = innerKey.bind(x)
     let rows: MutableRow[] = []
-    let ids = new Int32Array(BATCH_ROWS)
+    let ids = new Int32Array(0)
     let bytes = 0
     let read = 0
     let sawNull = false
@@ -157,7 +157,7 @@ function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
     if (parted !== undefined) return { partners: undefined, join: (outer) => parted.join(outer, isVoid) }
     const hashed = byKey(table.size, rows, ids)
     return {
-      partners: { ...hashed, table },
+      partners: { table, ...hashed },
       join: (outer) => probe(x, hashed, isVoid ? [] : outer, numbersIn(table, outerKey.bind(x))),
     }
   }

@@ -21,8 +21,10 @@ import {
   Pause,
   type RowBatch,
   SLICE_OVER,
+  type Steps,
 } from '../operator.ts'
 import { newStretch, Pace, paced, repeatable, stopOf } from '../pace.ts'
+import { compileProject } from '../simple.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 type Columns = Of<'function-scan'>['calls'][number]['columns']
@@ -45,12 +47,18 @@ function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Executi
       return withInterludes(() => run(...given), isBuiltIn(e.function))
     }
     if (!mayWait) return (row) => open(withInterludes(() => values(row)))[Symbol.iterator]()
-    return function* (row) {
-      let given: MutableRow | undefined
-      while ((given = repeatable(x, values, row)) === undefined) yield stopOf(x) as unknown as Value
-      yield* open(given)
-    }
+    return (row) => afterArguments(x, values, row, open)
   }
+}
+function* afterArguments(
+  x: Execution,
+  values: (row: Row) => MutableRow,
+  row: Row,
+  open: (given: Row) => Iterable<Value>,
+): Generator<Value, void, undefined> {
+  let given: MutableRow | undefined
+  while ((given = repeatable(x, values, row)) === undefined) yield stopOf(x) as unknown as Value
+  yield* open(given)
 }
 const callsUsers = (e: Expression): boolean => some(e, (each) => each.kind === 'call' && !isBuiltIn(each.function))
 const NONE: readonly Value[] = []
@@ -71,7 +79,7 @@ function bindSet(
   const { body } = site
   if (body?.kind !== 'set') throw notImplemented(site.signature)
   const info = callInfo(site, context)
-  return body.bind(columns === undefined ? info : { columns, ...info }) as unknown as (
+  return body.bind(columns === undefined ? info : Object.assign(info, { columns })) as unknown as (
     ...args: Value[]
   ) => Iterable<Value>
 }
@@ -183,6 +191,8 @@ function* one(x: Execution, evaluate: () => Value): Generator<Value, void, undef
  * targets are at last computed over the widened row.
  */
 export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Operator {
+  // Constants may have ruled its sets out.
+  if (!plan.targets.some((target) => some(target, isSet))) return compileProject({ ...plan, kind: 'project' }, env)
   const input = env.compilePlan(plan.input, env)
   const levels: ((x: Execution) => (row: Row) => Iterator<Value>)[][] = []
   let { targets } = plan
@@ -206,62 +216,61 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
   return {
     *run(x) {
       const bound = levels.map((level) => level.map((open) => open(x)))
-      const final = project.bind(x)
-      const pace = new Pace(x)
-      let out: RowBatch = []
-      function* expand(row: Row, depth: number): Generator<RowBatch | Pause, void, undefined> {
-        if (pace.over()) yield SLICE_OVER
-        const level = bound[depth]
-        if (level === undefined) {
-          out.push(final(row))
-          if (!isFull(out, batchRows)) return
-          yield out
-          out = []
-          if (x.sliceOver()) yield SLICE_OVER
-          return
-        }
-        const sets = level.map((open) => open(row))
-        const ended = sets.map(() => false)
-        try {
-          for (;;) {
-            const wide = row.slice()
-            let any = false
-            for (let i = 0; i < sets.length; i++) {
-              let value: Value = null
-              if (!ended[i]) {
-                const next = sets[i]!.next()
-                if (isPause(next.value)) {
-                  yield next.value
-                  i--
-                  continue
-                }
-                if (next.done) ended[i] = true
-                else {
-                  any = true
-                  value = next.value
-                }
-              }
-              wide.push(value)
-            }
-            if (!any) return
-            yield* expand(wide, depth + 1)
-          }
-        } finally {
-          close(sets)
-        }
-      }
+      const run: Expansion = { x, levels: bound, final: project.bind(x), pace: new Pace(x), batchRows, out: [] }
       for (const step of input.run(x)) {
         if (step instanceof Pause) {
           yield step
           continue
         }
-        for (const row of step) yield* expand(row, 0)
+        for (const row of step) yield* expand(run, row, 0)
         // These may be all that a LIMIT wants.
-        if (env.isDrained || out.length === 0) continue
-        yield out
-        out = []
+        if (env.isDrained || run.out.length === 0) continue
+        yield run.out
+        run.out = []
       }
-      if (out.length > 0) yield out
+      if (run.out.length > 0) yield run.out
     },
+  }
+}
+
+interface Expansion {
+  readonly x: Execution
+  readonly levels: readonly (readonly ((row: Row) => Iterator<Value>)[])[]
+  readonly final: (row: Row) => MutableRow
+  readonly pace: Pace
+  readonly batchRows: number
+  out: RowBatch
+}
+
+function* expand(run: Expansion, row: Row, depth: number): Steps {
+  const { x, levels, final, pace, batchRows } = run
+  if (pace.over()) yield SLICE_OVER
+  const sets = levels[depth]!.map((open) => open(row))
+  const ended = sets.map(() => false)
+  try {
+    for (;;) {
+      const wide = row.slice()
+      let any = false
+      for (let i = 0; i < sets.length; i++) {
+        let next = ended[i] ? undefined : sets[i]!.next()
+        for (; isPause(next?.value); next = sets[i]!.next()) yield next.value
+        ended[i] = next === undefined || next.done === true
+        any ||= !ended[i]
+        wide.push(ended[i] ? null : next!.value)
+      }
+      if (!any) return
+      if (depth + 1 < levels.length) {
+        yield* expand(run, wide, depth + 1)
+        continue
+      }
+      if (pace.over()) yield SLICE_OVER
+      run.out.push(final(wide))
+      if (!isFull(run.out, batchRows)) continue
+      yield run.out
+      run.out = []
+      if (x.sliceOver()) yield SLICE_OVER
+    }
+  } finally {
+    close(sets)
   }
 }

@@ -57,14 +57,14 @@ export function compileGroupTop(plan: Extract<Plan, { kind: 'group-top' }>, env:
       let firsts: MutableRow[] = []
       const leads: number[] = []
       let bytes = 0
-      function* handOn(): Steps {
+      const handOn = (): Steps => {
         const rows = isOne ? firsts : groups.flat()
         cut(rows, keys.width)
         table = keyTable(env.catalog, plan.group.map(keyColumnOf))
         groups = []
         firsts = []
         bytes = 0
-        yield* inBatches(rows, () => x.sliceOver())
+        return inBatches(rows, () => x.sliceOver())
       }
       for (const step of input.run(x)) {
         if (step instanceof Pause) {

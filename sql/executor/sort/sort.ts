@@ -77,19 +77,11 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
     const restOrder = rowOrder(env.catalog, rest)
     const plain: SortColumns = { ...extended, columns: rest }
     const pieces = cutBetweenTies(steps, extend, same)
-    let isOver = false
-    function* ties(): Steps {
-      for (;;) {
-        const { value, done } = pieces.next()
-        isOver = done === true
-        if (value === undefined) return
-        yield value
-      }
-    }
+    const input = { isOver: false }
     note(x, 'incremental')
     try {
-      for (let given = 0; !isOver && given < wanted; ) {
-        for (const step of sortAll(ties(), plain, restOrder, env.catalog, x, () => undefined)) {
+      for (let given = 0; !input.isOver && given < wanted; ) {
+        for (const step of sortAll(nextTies(pieces, input), plain, restOrder, env.catalog, x, () => undefined)) {
           if (!(step instanceof Pause)) given += step.length
           yield step
         }
@@ -97,6 +89,15 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
     } finally {
       pieces.return(undefined)
     }
+  }
+}
+
+function* nextTies(pieces: ReturnType<typeof cutBetweenTies>, input: { isOver: boolean }): Steps {
+  for (;;) {
+    const { value, done } = pieces.next()
+    input.isOver = done === true
+    if (value === undefined) return
+    yield value
   }
 }
 

@@ -284,10 +284,16 @@ const populateRecordset = (name: string): FunctionBody =>
   set<[RecordValue | null, string | Jsonb | null]>((call) => {
     const columns = columnsOf(call, name)
     const checked = domainCheck(call)
-    return function* (base, json) {
-      for (const row of rowsOf(json, name, () => columns(base), base ?? undefined, call.context)) yield checked(row)
-    }
+    return (base, json) =>
+      eachChecked(
+        rowsOf(json, name, () => columns(base), base ?? undefined, call.context),
+        checked,
+      )
   })
+
+function* eachChecked(rows: ReturnType<typeof rowsOf>, checked: ReturnType<typeof domainCheck>): Iterable<Value> {
+  for (const row of rows) yield checked(row)
+}
 
 const toRecordset = (name: string): FunctionBody =>
   set<[string | Jsonb | null]>((call) => {
