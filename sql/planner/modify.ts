@@ -141,13 +141,17 @@ function planConflict(
   const given = modify.onConflict
   if (given === undefined) return { kind: 'none' }
   if (given.kind === 'nothing') return given
+  const isPartitioned = row.partitioning !== undefined
   const layout = layoutOf([
     ...live.map((column) => varOf(modify.relation, column)),
     ...live.map((column) => varOf(given.excluded, column)),
+    ...(isPartitioned ? [tableOidOf(modify.relation)] : []),
     ...versionOf(modify.relation),
   ])
   const lower = (e: Expression): Expression =>
-    level.shared.fold(level.lower(wholeRows(wholeRows(e, modify.relation, row), given.excluded, row), layout))
+    level.shared.fold(
+      level.lower(wholeRows(wholeRows(e, modify.relation, row, isPartitioned), given.excluded, row), layout),
+    )
   return {
     kind: 'update',
     indexes: given.indexes,

@@ -519,7 +519,7 @@ class Conflicts {
     const old = this.#run.writer.read(found.buffer, found.start)
     const place = this.#place
     const both: Value[] =
-      place === undefined ? old.concat(proposed) : place.outside(old).concat(place.outside(proposed))
+      place === undefined ? old.concat(proposed) : place.outside(old).concat(place.outside(proposed), place.table.oid)
     if (this.#readsVersion) both.push(...this.#run.versionAt(key))
     txn.noteRead(key)
     const { written } = txn

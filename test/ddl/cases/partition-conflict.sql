@@ -59,3 +59,5 @@ create table g1 partition of g for values with (modulus 2, remainder 1);
 insert into g values (1, 1), (2, 2), (3, 3);
 insert into g values (1, 5), (2, 6), (4, 7) on conflict (a) do update set b = excluded.b returning *;
 insert into g values (1, 5) on conflict (a) do update set b = 100 returning *;
+insert into g values (1, 0), (2, 0), (3, 0) on conflict (a) do update set b = right(g.tableoid::regclass::text, 1)::int returning *;
+insert into g values (1, 0), (2, 0), (3, 0) on conflict (a) do update set b = 9 where g.tableoid = 'g1'::regclass and g.xmin::text <> '0' returning *;
