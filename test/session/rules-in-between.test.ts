@@ -1,7 +1,9 @@
-/** A statement that is served while another one is being bound knows nothing of that one's rules. */
+/** Rules where PostgreSQL has no answer to record: statements that are served while another is being bound, and upserts. */
+
 import { expect, onTestFinished, test } from 'vitest'
 import { ask, connect } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
+import { openEmbedded } from './embedded.ts'
 
 test('sessions that set off the same rule are no recursion', async () => {
   const server = await startAlopex()
@@ -19,4 +21,15 @@ test('sessions that set off the same rule are no recursion', async () => {
   }
   await Promise.all(['a', 'b', 'c', 'd'].map(insert))
   expect([...codes]).toEqual([])
+})
+
+test('an upsert warns once of a rule that it passes over', async () => {
+  const database = await openEmbedded()
+  onTestFinished(() => database.close())
+  await database.ask('create table t (n int primary key); create rule audit as on update to t do also notify changed')
+  const upsert = 'insert into t values (1), (2) on conflict (n) do update set n = t.n'
+  expect(await database.ask(upsert)).toBe('INSERT 0 2')
+  expect(await database.ask(upsert)).toBe(
+    'WARNING: ON CONFLICT DO UPDATE does not apply rule "audit" of "t"\nINSERT 0 2',
+  )
 })

@@ -11,7 +11,7 @@ import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { successor } from '../../../storage/keys/map.ts'
 import { type LockStrength, OWN_WRITE } from '../../../storage/kv/kv.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
 import { firingRules, replacesAll, ruledConflict } from '../../catalog/descriptors/rules.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import { indexLine } from '../../catalog/partitions/partitions.ts'
@@ -335,8 +335,8 @@ class Conflicts {
   readonly #values: ((row: Row) => MutableRow) | undefined
   /** By the columns that DO UPDATE names, whatever it gives them. */
   readonly #strength: LockStrength
-  /** A rule takes the place of every UPDATE, as in a table that is only added to. */
-  readonly #isRuledOut: boolean
+  readonly #rules: readonly RuleRow[]
+  readonly #named: RelationRow
 
   constructor(insert: Insert, run: TableRun, place: Destination | undefined, x: Execution) {
     const { conflict } = insert.plan
@@ -345,7 +345,8 @@ class Conflicts {
     const asked = (oid: Oid) =>
       conflict.indexes.length === 0 || indexLine(catalog, oid).some((index) => conflict.indexes.includes(index))
     this.#run = run
-    this.#isRuledOut = firingRules(insert.table, 'update', x.context.settings).some(replacesAll)
+    this.#named = insert.table
+    this.#rules = firingRules(insert.table, 'update', x.context.settings)
     this.#place = place
     this.#readsVersion = insert.plan.versions === true
     this.#x = x
@@ -496,6 +497,21 @@ class Conflicts {
       throw sqlError('40001', 'could not serialize access due to concurrent update')
   }
 
+  /** Rules for UPDATE cannot run here. One that replaces every UPDATE, as in an append-only table, must not be bypassed. */
+  #passRules(): void {
+    if (this.#rules.some(replacesAll)) throw ruledConflict()
+    const { kept, context } = this.#x
+    for (const rule of this.#rules) {
+      if (kept.has(rule)) continue
+      kept.set(rule, true)
+      context.notice(
+        'WARNING',
+        '01000',
+        `ON CONFLICT DO UPDATE does not apply rule "${rule.name}" of "${this.#named.name}"`,
+      )
+    }
+  }
+
   /** undefined: WHERE left it alone. 'gone': the indexes have to be asked again. */
   *#update(key: Key, proposed: MutableRow): Generator<Pause, MutableRow | 'gone' | undefined, undefined> {
     const { txn } = this.#x
@@ -530,7 +546,7 @@ class Conflicts {
       while ((holds = repeatable(this.#x, this.#where, both)) === undefined) yield stopOf(this.#x)
       if (!holds) return undefined
     }
-    if (this.#isRuledOut) throw ruledConflict()
+    if (this.#rules.length > 0) this.#passRules()
     let next: MutableRow | undefined
     while ((next = repeatable(this.#x, this.#values!, both)) === undefined) yield stopOf(this.#x)
     if (txn.hasWrittenSince(key, written)) throw changedByTrigger('update')
