@@ -243,7 +243,7 @@ function withOwnDefault(b: BindContext, row: RelationRow, column: ColumnRow): Co
 }
 
 /** (a, b) = (x, y) and (a, b) = (SELECT …) come as one MultiAssignRef a column. */
-function assignedValue(b: BindContext, scope: Scope, node: Node, position: number): Expression {
+export function assignedValue(b: BindContext, scope: Scope, node: Node, position: number): Expression {
   if (!('MultiAssignRef' in node)) return bindOrDefault(b, scope, node)
   const { source, colno, ncolumns } = node.MultiAssignRef
   const at = (colno ?? 1) - 1

@@ -18,8 +18,8 @@ import { starOf } from '../expression/star.ts'
 import { namesOf } from '../expression/typename.ts'
 import { type Item, raise, type Scope } from '../scope.ts'
 import { columnName } from '../select/column-name.ts'
-import { viewQuery } from '../select/select.ts'
-import { itself } from './rule-context.ts'
+import { bindQuery, viewQuery } from '../select/select.ts'
+import { itself, ownQuery } from './rule-context.ts'
 import { baseColumn, hasInstead, isReplaced, rulesOf, withBaseColumns } from './updatable.ts'
 import { relationOf, withOwnersPolicies } from './view-options.ts'
 
@@ -122,13 +122,14 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
       if (found === undefined) throw refuse('a change of a view of system columns or whole rows')
       return found.expression
     })
+  const inView = <T>(scope: Scope, work: () => T): T => {
+    const { holder, item } = findBase(scope)
+    const values = source.targets.filter(({ junk }) => !junk).map(({ expression }) => over(item, expression))
+    const items = holder.items.map((each) => (each === item ? { ...standIn(alias, view, values), schema } : each))
+    return withItems(holder, items, work)
+  }
   const seen = (node: Node): Node =>
-    itself((context, scope) => {
-      const { holder, item } = findBase(scope)
-      const values = source.targets.filter(({ junk }) => !junk).map(({ expression }) => over(item, expression))
-      const items = holder.items.map((each) => (each === item ? { ...standIn(alias, view, values), schema } : each))
-      return withItems(holder, items, () => bindExpression(context, scope, node))
-    })
+    itself((context, scope) => inView(scope, () => bindExpression(context, scope, node)))
   const baseName = (name: string | undefined): string => {
     const { number } = view.columns.find((each) => each.name === name)!
     return base.columns[(baseColumn(source, number) as number) - 1]!.name
@@ -140,13 +141,28 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
     if (generated !== undefined || identity !== undefined) return written
     return itself(() => domainDefault(b.catalog, type) ?? { kind: 'const', value: null, type, typmod })
   }
+  const assigned = (name: string | undefined, val: Node): Node => {
+    if (!('MultiAssignRef' in val)) return 'SetToDefault' in val ? viewsDefault(name, val) : seen(val)
+    const { source: row, colno } = val.MultiAssignRef
+    if ('SubLink' in row!) {
+      const subselect = ownQuery((parent) => inView(parent!, () => bindQuery(b, parent, row.SubLink.subselect!)))
+      return { MultiAssignRef: { ...val.MultiAssignRef, source: { SubLink: { ...row.SubLink, subselect } } } }
+    }
+    const fields = 'RowExpr' in row! ? row.RowExpr.args! : []
+    if (fields.some((each) => starOf(each) !== undefined)) throw refuse('an assignment of ROW(x.*)')
+    return assigned(name, fields[colno! - 1]!)
+  }
+  const stepSeen = (step: Node): Node => {
+    if (!('A_Indices' in step)) return step
+    const { lidx, uidx } = step.A_Indices
+    return { A_Indices: { ...step.A_Indices, ...(lidx && { lidx: seen(lidx) }), ...(uidx && { uidx: seen(uidx) }) } }
+  }
   const renamed = (node: Node): Node => {
     if (!('ResTarget' in node)) return node
-    const { name, val, indirection = [] } = node.ResTarget
-    if (indirection.length > 0 || (val !== undefined && 'MultiAssignRef' in val))
-      throw refuse('a change of parts of columns, or of several together,')
-    const value = val === undefined ? {} : { val: 'SetToDefault' in val ? viewsDefault(name, val) : seen(val) }
-    return { ResTarget: { name: baseName(name), ...value } }
+    const { name, val, indirection } = node.ResTarget
+    if (event === 'insert' && indirection !== undefined) throw refuse('an INSERT of parts of columns')
+    const steps = indirection && { indirection: indirection.map(stepSeen) }
+    return { ResTarget: { name: baseName(name), ...steps, ...(val && { val: assigned(name, val) }) } }
   }
 
   const moved: Body = {

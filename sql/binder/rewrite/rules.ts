@@ -35,6 +35,7 @@ import { type BindContext, errorAt, findRelation } from '../context.ts'
 import { bindExpression } from '../expression/expression.ts'
 import { bindWithStars, starOf } from '../expression/star.ts'
 import { stringOf } from '../expression/typename.ts'
+import { assignedValue, assignTo, partOf } from '../modify/assignment.ts'
 import type { Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
@@ -363,20 +364,36 @@ class Happening {
     if (withFrom && named.size === 0 && where === undefined && sources === undefined) return { targetList: [] }
     const from = withFrom ? { fromClause: [{ RangeVar: relation }, ...(sources ?? [])], ...both([where]) } : {}
     if (event === 'delete') return { targetList: before, ...from }
-    const values = new Map<string, Node | undefined>()
-    for (const each of (body as UpdateStmt).targetList ?? []) {
-      const res: ResTarget = 'ResTarget' in each ? each.ResTarget : {}
-      if ((res.indirection?.length ?? 0) > 0 || (res.val !== undefined && 'MultiAssignRef' in res.val))
-        throw notSupported('an UPDATE of parts of columns, or of several together, in a table with rules')
-      values.set(res.name!, res.val)
-    }
+    const list = ((body as UpdateStmt).targetList ?? []).flatMap((each) =>
+      'ResTarget' in each ? [each.ResTarget] : [],
+    )
     const after = this.#columns
       .filter(({ name }) => named.has(`new.${name}`))
       .map((each) => {
-        const { name } = each
-        return target(values.has(name) ? this.#assigned(each, values.get(name)) : column(alias, name), `new.${name}`)
+        const own = list.filter(({ name }) => name === each.name)
+        return target(this.#updated(each, column(alias, each.name), own), `new.${each.name}`)
       })
     return { targetList: [...before, ...after], ...from }
+  }
+
+  /** What a column's items in the list after SET make of its old value. */
+  #updated(to: ColumnRow, old: Node, items: readonly ResTarget[]): Node {
+    if (items.length === 0) return old
+    if (items.some(({ val }) => 'MultiAssignRef' in val! && 'SubLink' in val.MultiAssignRef.source!))
+      throw sqlError(
+        '0A000',
+        'NEW variables in ON UPDATE rules cannot reference columns that are part of a multiple assignment in the subject UPDATE command',
+      )
+    return itself((b, scope) =>
+      items.reduce(
+        (whole, { val, indirection = [], location }) => {
+          const part = partOf(b, scope, to, indirection, location)
+          const value = assignTo(b, part?.column ?? to, assignedValue(b, scope, val!, 0), location, part)
+          return part?.assign(whole, value) ?? value
+        },
+        bindExpression(b, scope, old),
+      ),
+    )
   }
 
   /** `OLD.a` and `NEW.a` become columns of the rows. */
