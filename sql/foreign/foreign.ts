@@ -1,8 +1,10 @@
 /**
  * postgres_fdw: tables of another server. A scan reads a cursor there, with the columns it needs and the conditions that can be
- * sent. For an UPDATE or DELETE it locks the rows, and each is then changed by its ctid. Joins and aggregates are computed here.
+ * sent. For an UPDATE or DELETE it locks the rows, and each is then changed by its ctid (for views see direct-change.ts).
+ * Joins and aggregates are computed here.
  * https://www.postgresql.org/docs/15/postgres-fdw.html
  */
+
 import type { RelationRow } from '../catalog/catalog.ts'
 import type { CompileEnv } from '../executor/env.ts'
 import { compilePredicate, compileRow } from '../executor/expression/compile.ts'
@@ -17,6 +19,7 @@ import { install } from '../types/function.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
 import { DBLINK_FUNCTIONS } from './dblink.ts'
+import { directChange } from './direct-change.ts'
 import { type Connect, connectWith, isOn, type Remote, remoteOf } from './remote.ts'
 import { RemoteTable } from './remote-table.ts'
 
@@ -97,6 +100,9 @@ function compileChange(plan: Of<'insert' | 'update' | 'delete'>, table: Relation
         if (output !== undefined && rows.length > 0)
           yield rows.map((texts) => output([...live.map(({ number }, i) => there.read(number, texts[i]!)), ...rest]))
       }
+      const direct = plan.kind === 'insert' ? undefined : directChange(plan, live.length, there, x)
+      if (direct !== undefined && (yield* isView(remote, there))) return yield* send(direct, [])
+
       const done = new Set<string>()
       function* change(row: Row) {
         const key = row.at(-1) as string
@@ -121,4 +127,10 @@ function compileChange(plan: Of<'insert' | 'update' | 'delete'>, table: Relation
       }
     },
   }
+}
+
+/** A table's rows are judged and computed here, by the types and collations that the foreign table declares. */
+function* isView(remote: Remote, { name }: RemoteTable): Generator<Pause, boolean, undefined> {
+  const { rows } = yield* remote.ask(`SELECT relkind FROM pg_class WHERE oid = ${quoteLiteral(name)}::regclass`)
+  return rows[0]?.[0] === 'v'
 }

@@ -12,7 +12,7 @@ import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 
 /** Always in quotes: the other server may have more keywords. */
-const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
+export const quoted = (name: string): string => `"${name.replaceAll('"', '""')}"`
 
 /** Types that compare alike on every server. */
 const ORDERED: ReadonlySet<Oid> = new Set([

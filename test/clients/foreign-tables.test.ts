@@ -92,6 +92,17 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     expect((await here.query('delete from items where id > 10')).rowCount).toBe(17)
   })
 
+  test('changes a view, where the other server can compute all of the statement', async () => {
+    await there.query('create view early as select id, "Na""me" as name, day from items where id < 6')
+    await here.query('begin; create foreign table early (id int, name varchar(9), day date) server far')
+    const update = `update early set name = upper(name) || $1, day = null where id in ($2, 3, 9) and name not like '%3' returning *`
+    expect(await rows(here, update, ["'\\", 2])).toEqual([[2, "N2'\\", null]])
+    expect((await here.query('delete from early where day is null or -id < -4')).rowCount).toBe(2)
+    expect(await rows(here, 'select id from early order by id')).toEqual([[1], [3], [4]])
+    await fails('delete from early where id = 1 and random() < 0', '42703')
+    await here.query('rollback')
+  })
+
   test('a timeout ends a wait for the other server', async () => {
     await there.query('begin; select from items for update')
     await here.query('begin; set local statement_timeout = 500')
