@@ -63,8 +63,7 @@ async function play(server: TestServer, script: readonly string[], mode?: string
 const NAMED = " select count(*) > 0 from pg_stat_activity where application_name = 'shop'"
 const TRIES = ' select pg_try_advisory_xact_lock(1)'
 const WRITES = ' do $$begin lock t in row exclusive mode nowait; end$$'
-const SHOWS =
-  "select current_user, current_schemas(false), current_setting('timezone'), coalesce(current_setting('a.b', true), '')"
+const SHOWS = "select current_user, current_schemas(false), current_setting('timezone'), current_setting('a.b', true)"
 const LOCKS = [
   'select pg_advisory_xact_lock(1)',
   'select pg_try_advisory_lock(1)',
@@ -249,6 +248,9 @@ test.each([
   [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
   [['begin read only', 'table t', 'set transaction read write'], '0A000'],
   [['select hides()'], '[[true]]'],
+  [['do $$begin set local x.b = 1; end$$', "select current_setting('x.b'), pg_is_in_recovery()"], '[["",true]]'],
+  [['begin; set local x.b = 1; commit', "select current_setting('x.b', true)"], '[[""]]'],
+  [['begin', 'set local x.b = 1', 'set x.c = 2', 'commit', 'show x.c'], '[["2"]]'],
   [['begin read only', 'set local a.b = 1', 'lock t in access share mode', 'select node()'], '[[true]]'],
   [['begin isolation level serializable read only', 'select node()'], '[[false]]'],
   [['begin read only', 'set transaction isolation level serializable', 'select node()'], '[[false]]'],

@@ -17,7 +17,7 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Line, PREPARATION } from '../../../sql/session/nodes/cluster.ts'
-import { LEFTOVERS } from '../../../sql/session/nodes/leftovers.ts'
+import { EMPTY_SETTING, LEFTOVERS } from '../../../sql/session/nodes/leftovers.ts'
 import type { Passage } from '../../../sql/session/nodes/passage.ts'
 import { ANYWHERE, type Reach } from '../../../sql/session/nodes/reach.ts'
 import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
@@ -667,7 +667,8 @@ export class Relay {
       if (name === LEFTOVERS) this.#isForGood = this.#hasStateThere = true
       if (name === COMMITTING) this.#committing = value
       if (name === SIGNATURE) this.#doubts.learn(JSON.parse(value!) as Signature)
-      if (name === LEFTOVERS || name === COMMITTING || name === SIGNATURE) return false
+      if (name === EMPTY_SETTING) this.#declareSetting(value!)
+      if (name === LEFTOVERS || name === EMPTY_SETTING || name === COMMITTING || name === SIGNATURE) return false
     }
     // Nobody has asked for it: that session ends by itself.
     else if (type === ERROR && !this.#isPassing && !this.#isForGood) {
@@ -683,6 +684,13 @@ export class Relay {
       this.#hasFailed = true
     }
     return true
+  }
+
+  /** That is no reason to send the settings again, which would reset what has been set there. */
+  #declareSetting(name: string): void {
+    const areSent = this.#settings === this.#passage.settings
+    this.#passage.declareSetting(name)
+    if (areSent) this.#settings = this.#passage.settings
   }
 
   #hearQuietly(quiet: Quiet, type: number): void {

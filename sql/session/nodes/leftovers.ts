@@ -7,6 +7,8 @@ import type { Sink } from '../session.ts'
 import type { SessionSettings } from '../settings/settings.ts'
 
 export const LEFTOVERS = 'alopex.leftovers'
+/** Names a custom setting that is known now, and empty, as SET LOCAL leaves it. The replica can go on answering. */
+export const EMPTY_SETTING = 'alopex.empty_setting'
 
 interface Watched {
   readonly settings: SessionSettings
@@ -22,6 +24,7 @@ export class Leftovers {
   readonly #session: Watched
   #known = ''
   #hasToldHolds = false
+  readonly #toldEmpty = new Set<string>()
   /** As of the last look, if that found no cursors. */
   #seen: { readonly changes: number; readonly tempNamespace: number } | undefined
 
@@ -39,7 +42,11 @@ export class Leftovers {
     const hasCursors = portals.named.size > 0
     if (this.#seen?.changes === changes && this.#seen.tempNamespace === tempNamespace && !hasCursors) return
     this.#seen = hasCursors ? undefined : { changes, tempNamespace }
-    // SET LOCAL of a custom setting leaves an empty one.
+    for (const name of settings.customNames()) {
+      if (sink === undefined || this.#toldEmpty.has(name) || settings.get(name) !== '') continue
+      this.#toldEmpty.add(name)
+      sink.parameterStatus(EMPTY_SETTING, name)
+    }
     const lasting = [...settings.ofSession()].filter(([name, value]) =>
       name.includes('.') ? value !== '' : name !== 'role' || value !== 'none',
     )

@@ -223,6 +223,10 @@ export class Passage {
     return `reset session authorization; set role none; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }
 
+  declareSetting(name: string): void {
+    this.#host.settings.declareCustom(name)
+  }
+
   /** The newest commit that the session may have seen: the replica that answers has it too. */
   get token(): string | undefined {
     return this.isOfPrimary ? String(this.#host.kv.now()) : undefined

@@ -269,6 +269,13 @@ export class SessionSettings {
     yield* this.#custom.keys()
   }
 
+  /** A custom setting has been used in this session's half on another node. */
+  declareCustom(name: string): void {
+    if (this.has(name)) return
+    this.changes++
+    this.#custom.set(name, '')
+  }
+
   /** SET, or with undefined RESET. `local`: until the transaction ends. Throws 42704, 22023, 55P02, 42501. */
   set(name: string, value: string | undefined, local: boolean, isPrivileged: boolean): void {
     const definition = settingDefinition(name)
