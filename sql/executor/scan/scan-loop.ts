@@ -14,7 +14,7 @@ const COUNTED_ROWS = 8 * BATCH_ROWS
 export interface ScanLoop<S> {
   run(x: Execution, state: S): Generator<Pause, void, undefined>
   /** The same, with undefined after each page. */
-  pages(x: Execution, state: S): Generator<Pause | undefined, void, undefined>
+  pages(x: Execution, state: S, rowsMax?: number): Generator<Pause | undefined, void, undefined>
 }
 
 export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody): ScanLoop<S> | undefined {
@@ -22,7 +22,10 @@ export function compileScanLoop<S>(plan: Plan, env: CompileEnv, body: LoopBody):
   if (plan.filter !== undefined && mayStop(plan.filter, env.catalog)) return undefined
   const source = new ScanSource(plan, env, passingOf(plan, plan.filter, env))
   const site: LoopSite<S> = { source, body, made: undefined }
-  return { run: (x, state) => looped(site, x, state, false), pages: (x, state) => looped(site, x, state, true) }
+  return {
+    run: (x, state) => looped(site, x, state, false),
+    pages: (x, state, rowsMax) => looped(site, x, state, true, rowsMax),
+  }
 }
 
 /** Whether a plan is a scan for which such a loop does all that its operator would. */
@@ -37,8 +40,20 @@ interface LoopSite<S> {
 }
 
 function looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: false): Generator<Pause, void, undefined>
-function looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: true): ReturnType<ScanLoop<S>['pages']>
-function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boolean): ReturnType<ScanLoop<S>['pages']> {
+function looped<S>(
+  site: LoopSite<S>,
+  x: Execution,
+  state: S,
+  tellsPages: true,
+  rowsMax?: number,
+): ReturnType<ScanLoop<S>['pages']>
+function* looped<S>(
+  site: LoopSite<S>,
+  x: Execution,
+  state: S,
+  tellsPages: boolean,
+  rowsMax = BATCH_ROWS,
+): ReturnType<ScanLoop<S>['pages']> {
   const { source } = site
   if (site.made === undefined) {
     site.made = source.loop<S>(site.body)
@@ -57,7 +72,7 @@ function* looped<S>(site: LoopSite<S>, x: Execution, state: S, tellsPages: boole
       }
       const began = performance.now()
       feed(page, state)
-      want = nextRows(want, performance.now() - began)
+      want = Math.min(rowsMax, nextRows(want, performance.now() - began))
       if (tellsPages) yield undefined
     }
   } finally {
