@@ -141,14 +141,14 @@ export class Bites {
     this.#began = 0
   }
 
-  *cut(steps: Iterable<Step>): Steps {
+  *cut(steps: Iterable<Step>, rowsMax = BATCH_ROWS): Steps {
     for (const step of steps) {
       if (step instanceof Pause) {
         yield step
         continue
       }
       for (let from = 0; from < step.length; ) {
-        const to = Math.min(step.length, from + this.#rows)
+        const to = Math.min(step.length, from + this.#rows, from + rowsMax)
         this.#began = performance.now()
         yield from === 0 && to === step.length ? step : step.slice(from, to)
         from = to

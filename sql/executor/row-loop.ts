@@ -54,6 +54,8 @@ export type RowLoop<S> = (x: Execution, state: S) => Generator<Pause | undefined
 
 /** Pairs of rows that may be looked at for one row at the bottom: a page then takes some milliseconds. */
 const PAIRS_MAX = 1024
+/** The same for a page. Its size goes by how long the last one took, whose rows may have had no partners at all. */
+const PAGE_PAIRS_MAX = 64 * PAIRS_MAX
 /** Fewer rows at the bottom do not pay for turning inner sides into columns. */
 const FUSED_ROWS_MIN = 200
 
@@ -95,7 +97,8 @@ export function compileRowLoop<S>(plan: Plan, env: CompileEnv, body: RowBody, pa
       return
     }
     const fused = { state, sides: joins.map((join) => sideOf(join, kept.get(join)!.partners!)) }
-    yield* scan === undefined ? overBottom(x, fused, rowsAtBottom(x)) : scan.pages(x, fused)
+    const rowsMax = Math.floor(PAGE_PAIRS_MAX / pairs)
+    yield* scan === undefined ? overBottom(x, fused, rowsAtBottom(x), rowsMax) : scan.pages(x, fused, rowsMax)
     // Right joins stand at the top only: the rows that they give at the end pass no other stage.
     const last = fused.sides.at(-1)
     if (last?.matched === undefined) return
@@ -218,7 +221,12 @@ function sideOf({ join, inner, on }: Join, { rows, table, offsets, widest }: Par
 /** The loop over batches; its code is made when it first runs. */
 export function batchLoop<S>(env: CompileEnv, body: (w: CodeWriter) => ReturnType<RowBody>) {
   let made: ((x: Execution) => (rows: readonly Row[], state: S) => void) | undefined
-  return function* (x: Execution, state: S, steps: Iterable<Step>): Generator<Pause | undefined, void, undefined> {
+  return function* (
+    x: Execution,
+    state: S,
+    steps: Iterable<Step>,
+    rowsMax?: number,
+  ): Generator<Pause | undefined, void, undefined> {
     if (made === undefined) {
       const w = new CodeWriter(env)
       const { before, after } = body(w)
@@ -228,7 +236,7 @@ export function batchLoop<S>(env: CompileEnv, body: (w: CodeWriter) => ReturnTyp
     }
     const feed = made(x)
     const bites = new Bites()
-    for (const step of bites.cut(steps)) {
+    for (const step of bites.cut(steps, rowsMax)) {
       if (step instanceof Pause) {
         yield step
         continue

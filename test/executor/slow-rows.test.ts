@@ -1,6 +1,9 @@
-/** A cursor over slow rows has its first one before the others are worked out: a sequence tells how many were. */
+/** Slow rows are worked out a few at a time. */
+
 import { expect, test } from 'vitest'
+import { compileRowLoop } from '../../sql/executor/row-loop.ts'
 import { openEmbedded } from '../session/embedded.ts'
+import { column, env, execution, node, OID, values } from './fixture.ts'
 
 test('the first row of many slow ones', async () => {
   const db = await openEmbedded()
@@ -15,4 +18,26 @@ test('the first row of many slow ones', async () => {
   const all = `select count(*), sum(i) from (select i, ${slow} n from generate_series(1, 30) i offset 0) s where n = 300000`
   expect(await db.ask(all)).toBe('30|465\nSELECT 1')
   await db.close()
+})
+
+test('rows with many partners behind rows with none', () => {
+  const side = (length: number, key: (at: number) => number) =>
+    values(
+      [OID.int4],
+      Array.from({ length }, (_, at) => [key(at)]),
+    )
+  const sides = { outer: side(6000, (at) => Number(at >= 5000)), inner: side(1000, () => 1) }
+  const keys = { outerKeys: [column(0)], innerKeys: [column(0)] }
+  const join = node({ kind: 'hash-join', join: 'inner', ...sides, ...keys, on: undefined, nullAware: false }, [
+    OID.int4,
+    OID.int4,
+  ])
+  const loop = compileRowLoop(join, env('often'), (w) => {
+    w.lines.push('state[state.length - 1]++')
+    return { before: '', after: '' }
+  })
+  const pairs = [0]
+  for (const _ of loop(execution(), pairs)) pairs.push(0)
+  expect(pairs.reduce((sum, each) => sum + each)).toBe(1_000_000)
+  expect(Math.max(...pairs)).toBeLessThan(100_000)
 })

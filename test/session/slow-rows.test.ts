@@ -11,6 +11,7 @@ beforeAll(async () => {
     create function slow(a int) returns int immutable language plpgsql as $$
       declare ends timestamptz := clock_timestamp() + '1 ms';
       begin while clock_timestamp() < ends loop perform from s; end loop; return a + 0 * nextval('public.calls'); end $$;
+    create aggregate slow_sum(int) (sfunc = int4pl, stype = int, finalfunc = slow);
     create function keep() returns trigger language plpgsql as 'begin return new; end'`)
   expect(made).not.toContain('ERROR')
 })
@@ -33,6 +34,10 @@ test.each([
   'select rank() over (order by slow(a)) from s',
   'select from s x join s y on slow(x.a) = slow(y.a)',
   'select from s x left join s y on slow(x.a + y.a) < 0 where x.a = 1',
+  'select slow_sum(a) from s group by a',
+  'set local enable_hashagg = off; select slow_sum(a) from s group by a',
+  `create table k as select a, 0 as z from s; create table g as select generate_series(0, 5000) z; analyze k, g;
+    select from k where not exists (select from g where g.z = k.z and slow(a + g.z) < 0)`,
   'select from pg_cast where slow(oid::int) < 0',
 ])('%s', async (statements) => {
   const calls = async () => Number.parseInt(await database.ask('select last_value from calls', 'other'), 10)

@@ -5,9 +5,11 @@
  * Each grouping set has its own table. When the groups outgrow their memory, rows of groups that are not in the table yet go
  * to files and are aggregated after it, as PostgreSQL does.
  */
+
 import { withInterludes } from '../../types/deadline.ts'
 import type { CompileEnv } from '../env.ts'
-import { BATCH_ROWS, type Execution, type Operator, SLICE_OVER, type Steps } from '../operator.ts'
+import { type Execution, type Operator, SLICE_OVER, type Steps } from '../operator.ts'
+import { nextRows } from '../pace.ts'
 import { type AggregatePlan, aggregateSite } from './accumulate.ts'
 import { compileFeeder, type Feeder, type Strategy } from './feed.ts'
 import { withVolatileInputsBelow } from './grouping-sets.ts'
@@ -35,10 +37,7 @@ export function compileAggregate(node: AggregatePlan, env: CompileEnv): Operator
       for (const groups of all) {
         if (groups.positions.length === 0 && groups.count === 0) groups.open([])
         const { count } = groups
-        for (let from = 0; from < count; from += BATCH_ROWS) {
-          yield groups.rows(from, Math.min(count, from + BATCH_ROWS))
-          if (x.sliceOver()) yield SLICE_OVER
-        }
+        yield* finished(x, groups, count)
         groups.dropBefore(count)
       }
       for (const { set, parts } of all) {
@@ -74,10 +73,21 @@ function* sorted(x: Execution, feeder: Feeder, groups: Groups): Steps {
     const last = groups.count - 1
     if (pause !== undefined) yield pause
     else if (last > 0) {
-      const rows = groups.rows(0, last)
+      yield* finished(x, groups, last)
       groups.dropBefore(last)
-      yield rows
     }
   }
-  if (groups.count > 0) yield groups.rows(0, groups.count)
+  yield* finished(x, groups, groups.count)
+}
+
+/** The rows of the first `count` groups, fewer at a time where final functions are slow. */
+function* finished(x: Execution, groups: Groups, count: number): Steps {
+  for (let from = 0; from < count; ) {
+    const began = performance.now()
+    const rows = groups.rows(from, Math.min(count, from + groups.finishedAtOnce))
+    from += rows.length
+    groups.finishedAtOnce = nextRows(rows.length, performance.now() - began)
+    yield rows
+    if (x.sliceOver()) yield SLICE_OVER
+  }
 }

@@ -30,6 +30,8 @@ export class Groups {
   readonly positions: readonly number[]
   readonly bodies: readonly Accumulator[]
   count = 0
+  /** How many groups the next batch of output rows has. */
+  finishedAtOnce = 8
   /** Column by column: an array for each group would have to be moved by every collection of garbage. */
   keys: Value[][]
   /** What is carried of each group's first row. */

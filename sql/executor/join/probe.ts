@@ -5,6 +5,7 @@
  *
  * Right semi and right anti joins give inner rows: those that an outer row has found, or those that none has.
  */
+
 import type { Plan } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
@@ -86,28 +87,29 @@ export function compileProbe(plan: HashJoin, env: CompileEnv): Probe {
     /** Their places come first among those of their key. */
     const places = new Int32Array(rows.length).map((_, at) => at)
     let openKeys = keys
-    const markPartners = (row: Row, id: number): void => {
-      if (id < 0 || open[id] === 0) return
-      const first = offsets?.[id] ?? id
-      let end = first
-      for (let i = first; i < first + open[id]!; i++) {
-        const at = places[i]!
-        if (matches === undefined || matches(row, rows[at]!)) matched[at] = 1
-        else places[end++] = at
-      }
-      open[id] = end - first
-      if (end === first) openKeys--
-    }
+    const pace = new Pace(x)
     for (const step of openKeys === 0 ? [] : outerSteps) {
       if (step instanceof Pause) {
         yield step
         continue
       }
       for (let i = 0; i < step.length; i++) {
-        markPartners(step[i]!, numberOf(step[i]!, i))
-        if (matches !== undefined && x.sliceOver()) yield SLICE_OVER
+        const row = step[i]!
+        const id = numberOf(row, i)
+        if (id < 0 || open[id] === 0) continue
+        const first = offsets?.[id] ?? id
+        let end = first
+        for (let place = first; place < first + open[id]!; place++) {
+          const at = places[place]!
+          if (matches === undefined || matches(row, rows[at]!)) matched[at] = 1
+          else places[end++] = at
+          if (pace.over()) yield SLICE_OVER
+        }
+        open[id] = end - first
+        if (end === first) openKeys--
       }
       if (openKeys === 0) break
+      if (x.sliceOver()) yield SLICE_OVER
     }
     const wanted = join === 'right-semi' ? 1 : 0
     yield* inBatches(rows.filter((_, at) => matched[at] === wanted) as MutableRow[], () => x.sliceOver())
