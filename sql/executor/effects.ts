@@ -9,7 +9,7 @@ import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
 import { forEachChild, some } from '../plan/walk.ts'
-import type { CompileEnv } from './env.ts'
+import type { CompileEnv, ExpressionEnv } from './env.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
 
 /** Volatile functions for which a few calls too many do no harm. */
@@ -26,6 +26,10 @@ export const goesRowByRow = (e: Expression, env: CompileEnv): boolean => acts(e,
 
 /** The same for a plan that runs again for each row. */
 export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean => planActs(plan, env.catalog, mustKeepStep(env))
+
+/** The same for a join: whoever takes its rows may look at what its outer side has done for each, as `currval` does. */
+export const joinsRowByRow = ({ outer }: { readonly outer: Plan }, env: CompileEnv): boolean =>
+  env.isObserved === true && hasEffects(outer, env.catalog)
 
 /** The same for a condition, which may also choose rows for UPDATE or DELETE. */
 export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
@@ -79,6 +83,15 @@ export function observesItself(plan: Plan, catalog: Catalog): boolean {
 
 /** Whether reading more of a plan's rows than were asked for could be noticed. */
 export const hasEffects = (plan: Plan, catalog: Catalog): boolean => planActs(plan, catalog, leavesTrace)
+
+/** Whether its rows come from a recursion, of which nobody would notice that it is left early. */
+export function mayBeEndless(plan: Plan, { catalog, endlessCtes = [] }: ExpressionEnv): boolean {
+  const recurses = (node: Plan): boolean =>
+    node.kind === 'cte-scan'
+      ? endlessCtes.includes(node.slot)
+      : node.kind === 'recursive-union' || inputsOf(node).some(recurses)
+  return recurses(plan) && !hasEffects(plan, catalog)
+}
 
 /** Whether evaluating an expression once more may give another value, or be noticed. */
 export const isVolatileExpression = (e: Expression, catalog: Catalog): boolean => acts(e, catalog, () => true)

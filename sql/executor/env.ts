@@ -28,6 +28,8 @@ export interface CompileEnv {
   readonly isObserved?: boolean
   /** It may run many times in one execution: for each outer row, or each round of a recursion (rescan.ts). */
   readonly isRescanned?: boolean
+  /** The slots of the recursive WITH queries around it (`mayBeEndless`). */
+  readonly endlessCtes?: readonly number[]
   /** A LIMIT above takes so many rows: whoever gathers a batch hands it on when that number is reached, in case it is enough. */
   readonly firstRows?: number | undefined
   /** All rows of this plan are taken in before anything is done with one: nobody can tell whether they come in batches. */
@@ -48,4 +50,4 @@ export interface CompiledPair<T> {
   bind(x: Execution): (outer: Row, inner: Row) => T
 }
 
-export type ExpressionEnv = Pick<CompileEnv, 'catalog' | 'mode' | 'compilePlan'>
+export type ExpressionEnv = Pick<CompileEnv, 'catalog' | 'mode' | 'endlessCtes' | 'compilePlan'>

@@ -13,11 +13,11 @@ import { lookUp, withInterludes } from '../../types/deadline.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, type Row, type Value } from '../../types/value.ts'
-import { isVolatilePlan } from '../effects.ts'
+import { isVolatilePlan, mayBeEndless } from '../effects.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
 import { rowBytes } from '../memory/memory.ts'
-import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER } from '../operator.ts'
+import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER, type Steps } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
 import { keepingRows } from '../rescan.ts'
 import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
@@ -39,6 +39,8 @@ export interface SubplanSite {
   readonly watched: Surroundings
   /** It runs for each row, and must not run twice for one. */
   readonly isVolatile: boolean
+  /** Its rows may have no end: ANY and ALL read only as many as they need. */
+  readonly mayBeEndless: boolean
   readonly quantified: QuantifiedSite | undefined
 }
 interface QuantifiedSite {
@@ -67,6 +69,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
     name: e.params.length === 0 ? nameOf(e) : {},
     watched,
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
+    mayBeEndless: 'left' in e.link && mayBeEndless(e.plan, env),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }
 }
@@ -84,12 +87,17 @@ function nameOf({ plan, link }: SubplanExpression): object {
   return known.get(use) ?? known.set(use, {}).get(use)!
 }
 
+interface Answered<T> {
+  readonly answer: T
+  readonly seen: readonly unknown[]
+}
+
 /** Whether asking would only look an answer up. */
 export function answeredTest(e: SubplanExpression): (x: Execution) => boolean {
   const [name, watched] = [nameOf(e), surroundingsOf(e.plan)]
   return (x) => {
-    const kept = x.kept.get(name) as { readonly seen: readonly unknown[] } | undefined
-    return kept !== undefined && areAsSeen(watched, x, kept.seen)
+    const kept = x.kept.get(name) as Answered<Kept> | undefined
+    return kept !== undefined && (!('left' in e.link) || kept.answer.isWhole) && areAsSeen(watched, x, kept.seen)
   }
 }
 
@@ -150,6 +158,11 @@ type Asking<T> = Generator<Pause, T, undefined>
 
 /** Answers in the making of an execution: left when it ends in the middle of one. */
 const ASKING = Symbol('subqueries that stopped')
+function unfinished(x: Execution): Set<Generator> {
+  if (!x.kept.has(ASKING)) x.kept.set(ASKING, new Set())
+  return x.kept.get(ASKING) as Set<Generator>
+}
+
 export function closeSubplans(x: Execution): void {
   for (const asking of (x.kept.get(ASKING) as Set<Asking<unknown>> | undefined) ?? []) asking.return(undefined)
 }
@@ -189,9 +202,7 @@ function asked<T>(x: Execution, start: () => Asking<T>): () => T {
           continue
         }
         stopped = true
-        let all = x.kept.get(ASKING) as Set<Asking<unknown>> | undefined
-        if (all === undefined) x.kept.set(ASKING, (all = new Set()))
-        all.add(goingOn)
+        unfinished(x).add(goingOn)
         if (retry !== undefined) (retry.calls ??= new Calls()).stop(goingOn)
         x.stoppedBy = value
         throw SLICE_OVER
@@ -295,7 +306,7 @@ function remembered(site: SubplanSite, x: Execution, make: () => Value): () => V
  * expression is bound anew each time its operator runs, as on the inner side of a loop.
  */
 function keepWhile<T>(site: SubplanSite, x: Execution, make: () => T, watched = site.watched): () => T {
-  let kept: { readonly answer: T; readonly seen: readonly unknown[] } | undefined
+  let kept: Answered<T> | undefined
   return () => {
     if (kept !== undefined && areAsSeen(watched, x, kept.seen)) return kept.answer
     kept = x.kept.get(site.name) as typeof kept
@@ -359,9 +370,12 @@ function* array(operator: Operator, x: Execution, nested: boolean): Asking<Value
 /** The rows of an uncorrelated subquery, those without NULL found by hash. */
 interface Kept {
   /** Of single values that are hashed, only the first. */
-  readonly rows: readonly Row[]
-  readonly table: KeyTable | undefined
-  readonly withNull: readonly Row[]
+  readonly rows: Row[]
+  table: KeyTable | undefined
+  readonly withNull: Row[]
+  isWhole: boolean
+  /** Adds more rows. After a run that was broken off, all is read anew. */
+  rest: Steps | undefined
   /** Of each of the two lists: how often it was searched, then what searches it. */
   readonly matches: Map<readonly Row[], number | ((left: Row) => boolean)>
 }
@@ -382,7 +396,6 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
     }
     return unknown ? null : q.all
   }
-  const width = q.compare.length
   if (site.expression.params.length > 0) {
     let left: Row = []
     const rows = whileAlike(site, x)
@@ -405,27 +418,24 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
       return run()
     }
   }
-  const gathered = asked(x, function* (): Asking<Kept> {
-    const rows: Row[] = []
-    const withNull: Row[] = []
-    const table = q.table?.()
-    for (const step of site.operator().run(x)) {
-      if (step instanceof Pause) {
-        yield step
-        continue
-      }
-      for (const full of step) {
-        const row = full.length > width ? full.slice(0, width) : full
-        // Single values are in the table, and one NULL says as much as many.
-        const isOnlyHashed = table !== undefined && width === 1
-        if (!isOnlyHashed || rows.length === 0) rows.push(row)
-        if (!row.includes(null)) table?.add(row)
-        else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
-      }
-    }
-    return { rows, table, withNull, matches: new Map() }
+  const keep = keepWhile(site, x, (): Kept => {
+    const outdated = x.kept.get(site.name) as Answered<Kept> | undefined
+    outdated?.answer.rest?.return(undefined)
+    return { rows: [], table: undefined, withNull: [], isWhole: false, rest: undefined, matches: new Map() }
   })
-  const keep = keepWhile(site, x, gathered)
+  const areEnough = (left: Row, { table }: Kept, rows: readonly Row[]): boolean =>
+    site.mayBeEndless &&
+    (table === undefined ? scan(left, rows) === !q.all : !left.includes(null) && table.find(left) >= 0)
+  let sought: Row = []
+  const readOn = asked(x, function* (): Asking<void> {
+    const [left, kept] = [sought, keep()]
+    if (areEnough(left, kept, kept.rows)) return
+    while (!kept.isWhole) {
+      const { value, done } = (kept.rest ??= gathering(site, kept, x)).next()
+      if (value instanceof Pause) yield value
+      else if (!done && areEnough(left, kept, value)) return
+    }
+  })
   /** None of the rows is equal, but NULLs may leave it open. */
   const undecided = (left: Row, rows: readonly Row[], { matches }: Kept): Value => {
     if (rows.length < SCANNED_MAX) return scan(left, rows)
@@ -437,11 +447,41 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
   }
   return (left) => {
     const kept = keep()
+    if (!kept.isWhole) {
+      sought = left
+      readOn()
+    }
     if (kept.rows.length === 0) return q.all
     if (kept.table === undefined) return scan(left, kept.rows)
     if (left.includes(null)) return left.length === 1 ? null : undecided(left, kept.rows, kept)
     if (kept.table.find(left) >= 0) return !q.all
     return undecided(left, kept.withNull, kept)
+  }
+}
+
+/** The subquery's steps, each after its rows were added to `kept`. */
+function* gathering(site: SubplanSite, kept: Kept, x: Execution): Steps {
+  const { rows, withNull, rest } = kept
+  const table = (kept.table = site.quantified!.table?.())
+  rows.length = withNull.length = 0
+  const width = site.quantified!.compare.length
+  // Single values are in the table, and one NULL says as much as many.
+  const isOnlyHashed = table !== undefined && width === 1
+  unfinished(x).add(rest!)
+  try {
+    for (const step of site.operator().run(x)) {
+      for (const full of step instanceof Pause ? [] : step) {
+        const row = full.length > width ? full.slice(0, width) : full
+        if (!isOnlyHashed || rows.length === 0) rows.push(row)
+        if (!row.includes(null)) table?.add(row)
+        else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
+      }
+      yield step
+    }
+    kept.isWhole = true
+  } finally {
+    unfinished(x).delete(rest!)
+    kept.rest = undefined
   }
 }
 

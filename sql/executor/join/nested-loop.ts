@@ -8,11 +8,11 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { opening } from '../cursor.ts'
-import { hasEffects, runsRowByRow } from '../effects.ts'
+import { hasEffects, joinsRowByRow, mayBeEndless, runsRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
 import { isFull } from '../memory/memory.ts'
-import { RowStore } from '../memory/row-store.ts'
+import { Replay, RowStore } from '../memory/row-store.ts'
 import { eachRow } from '../memory/spill.ts'
 import {
   BATCH_ROWS,
@@ -41,7 +41,9 @@ export const nulls = (count: number): Value[] => new Array<Value>(count).fill(nu
 export function compileNestedLoop(plan: NestedLoop, env: CompileEnv): Operator {
   const outer = env.compilePlan(plan.outer, env)
   if (plan.params.length > 0) return compileSlotLoop(plan, outer, env)
-  const { kept } = loops(plan, env)
+  const { kept, asNeeded } = loops(plan, env)
+  if ((plan.join === 'semi' || plan.join === 'anti') && mayBeEndless(plan.inner, env))
+    return { run: (x) => asNeeded(x, outer.run(x)) }
   return { run: (x) => kept(x, outer.run(x)) }
 }
 
@@ -64,7 +66,7 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
     innerNulls: nulls(innerWidth),
     firstRows: env.firstRows,
     firstBatch: env.gathered === plan && !hasEffects(plan, env.catalog) ? BATCH_ROWS : 1,
-    isRowByRow: runsRowByRow(plan.inner, env),
+    isRowByRow: runsRowByRow(plan.inner, env) || joinsRowByRow(plan, env),
   }
   return opening((x) => new SlotLoop(of, x))
 }
@@ -91,6 +93,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
   const keepsOuter = join === 'left' || join === 'full' || join === 'anti'
   const innerNulls = nulls(plan.inner.columns.length)
   const outerNulls = nulls(outerWidth)
+  const isRowByRow = joinsRowByRow(plan, env)
 
   function* readInner(x: Execution): Generator<Pause, RowStore, undefined> {
     const rows = new RowStore(x)
@@ -103,7 +106,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
   }
 
   /** Without `given`, the inner side is read when the first outer row has come. */
-  function* kept(x: Execution, outerSteps: Iterable<Step>, given?: RowStore): Steps {
+  function* kept(x: Execution, outerSteps: Iterable<Step>, given?: RowStore, growing?: Replay): Steps {
     const matches = on.bind(x)
     const pace = plan.on !== undefined && mayStop(plan.on, env.catalog) ? new Pace(x) : undefined
     let store = given
@@ -121,7 +124,11 @@ function loops(plan: NestedLoop, env: CompileEnv) {
       for (const row of step) {
         let found = false
         let at = 0
-        scan: for (const batch of store.batches()) {
+        scan: for (const batch of growing?.read(false) ?? store.batches()) {
+          if (batch instanceof Pause) {
+            yield batch
+            continue
+          }
           for (const innerRow of batch) {
             at++
             if (pace?.over()) yield SLICE_OVER
@@ -132,7 +139,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
             out.push(joined(row, innerRow))
             if (!isFull(out, full)) continue
             yield out
-            full = grownBatch(full)
+            if (!isRowByRow) full = grownBatch(full)
             out = []
           }
           if (x.sliceOver()) yield SLICE_OVER
@@ -140,7 +147,7 @@ function loops(plan: NestedLoop, env: CompileEnv) {
         if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
         if (isFull(out, full)) {
           yield out
-          full = grownBatch(full)
+          if (!isRowByRow) full = grownBatch(full)
           out = []
         }
         if (x.sliceOver()) yield SLICE_OVER
@@ -152,7 +159,17 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     } else if (out.length > 0) yield out
     store?.close()
   }
-  return { readInner, kept }
+
+  /** Inner rows are read only until each outer row has its first partner. */
+  function* asNeeded(x: Execution, outerSteps: Iterable<Step>): Steps {
+    const replay = new Replay(x, () => inner.run(x))
+    try {
+      yield* kept(x, outerSteps, replay.store, replay)
+    } finally {
+      replay.close()
+    }
+  }
+  return { readInner, kept, asNeeded }
 }
 
 /** Inner rows without a partner, for RIGHT and FULL, after what is already in `out`. */

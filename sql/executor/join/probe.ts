@@ -8,6 +8,7 @@
 
 import type { Plan } from '../../plan/plan.ts'
 import type { Row } from '../../types/value.ts'
+import { joinsRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate } from '../expression/compile.ts'
 import { isFull } from '../memory/memory.ts'
@@ -76,6 +77,7 @@ export function compileProbe(plan: HashJoin, env: CompileEnv): Probe {
   const keepsInner = keepsInnerRows(plan)
   const innerNulls = nulls(innerWidth)
   const outerNulls = nulls(outerWidth)
+  const isRowByRow = joinsRowByRow(plan, env)
   return givesInnerOnly(plan) ? mark : probe
 
   /** Finds out which inner rows have a partner; the outer rows are read only until all have. */
@@ -154,7 +156,7 @@ export function compileProbe(plan: HashJoin, env: CompileEnv): Probe {
       }
       if (isFull(out, full)) {
         yield out
-        full = grownBatch(full)
+        if (!isRowByRow) full = grownBatch(full)
         out = []
       }
       if (x.sliceOver()) yield SLICE_OVER

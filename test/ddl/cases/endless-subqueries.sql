@@ -1,0 +1,16 @@
+create table t as select generate_series(1, 3) a;
+analyze t;
+create view endless as with recursive r(n) as (select 1 union all select n + 1 from r) select n from r;
+select 5 < any (table endless), 5 > all (table endless);
+select a, a * 1500 < any (table endless) from t;
+select a from t where a >= all (table endless);
+select * from (values (5)) v(a) where a in (table endless);
+with recursive r(n) as (select 1 union all select n + 1 from r) select 5 < any (table r);
+create view finite as with recursive r(n) as (select 1 union all select n + 1 from r where n < 3000) select nullif(n, 2000) n from r;
+select a, a in (table finite), a not in (table finite), a < any (table finite), (a, 1) in (select n, n % 2 from finite) from unnest('{1,7,3,2501,0,null,3000}'::int[]) a;
+create table many as select generate_series(1, 4000) a;
+select count(*) from many where a in (table finite) or a = 4000;
+select a, (select count(*) from t u where u.a = 0 or u.a in (with recursive r(n) as (select t.a union all select n + 1 from r where n < 99) table r)) from t;
+select a from t where a * 700 < any (table endless);
+set work_mem = 64;
+select a from t where not exists (select from finite where n > a * 1400);
