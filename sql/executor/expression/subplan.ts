@@ -69,7 +69,7 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
     name: e.params.length === 0 ? nameOf(e) : {},
     watched,
     isVolatile: e.params.length > 0 && isVolatilePlan(e.plan, env.catalog),
-    mayBeEndless: 'left' in e.link && mayBeEndless(e.plan, env),
+    mayBeEndless: 'left' in e.link && !watched.isChanging && mayBeEndless(e.plan, env),
     quantified: e.link.kind === 'any' || e.link.kind === 'all' ? quantifiedSite(e.link, env) : undefined,
   }
 }
@@ -420,22 +420,15 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
   }
   const keep = keepWhile(site, x, (): Kept => {
     const outdated = x.kept.get(site.name) as Answered<Kept> | undefined
-    outdated?.answer.rest?.return(undefined)
+    if (site.mayBeEndless) outdated?.answer.rest?.return(undefined)
     return { rows: [], table: undefined, withNull: [], isWhole: false, rest: undefined, matches: new Map() }
   })
   const areEnough = (left: Row, { table }: Kept, rows: readonly Row[]): boolean =>
     site.mayBeEndless &&
     (table === undefined ? scan(left, rows) === !q.all : !left.includes(null) && table.find(left) >= 0)
-  let sought: Row = []
-  const readOn = asked(x, function* (): Asking<void> {
-    const [left, kept] = [sought, keep()]
-    if (areEnough(left, kept, kept.rows)) return
-    while (!kept.isWhole) {
-      const { value, done } = (kept.rest ??= gathering(site, kept, x)).next()
-      if (value instanceof Pause) yield value
-      else if (!done && areEnough(left, kept, value)) return
-    }
-  })
+  let sought: readonly [left: Row, kept: Kept]
+  // After a pause it goes on with the rows that it began with: where they change, `keep` gives others each time.
+  const readOn = asked(x, () => readUntil(site, x, ...sought, areEnough))
   /** None of the rows is equal, but NULLs may leave it open. */
   const undecided = (left: Row, rows: readonly Row[], { matches }: Kept): Value => {
     if (rows.length < SCANNED_MAX) return scan(left, rows)
@@ -446,10 +439,10 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
     return scan(left, rows)
   }
   return (left) => {
-    const kept = keep()
+    let kept = keep()
     if (!kept.isWhole) {
-      sought = left
-      readOn()
+      sought = [left, kept]
+      kept = readOn()
     }
     if (kept.rows.length === 0) return q.all
     if (kept.table === undefined) return scan(left, kept.rows)
@@ -457,6 +450,22 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
     if (kept.table.find(left) >= 0) return !q.all
     return undecided(left, kept.withNull, kept)
   }
+}
+
+function* readUntil(
+  site: SubplanSite,
+  x: Execution,
+  left: Row,
+  kept: Kept,
+  areEnough: (left: Row, kept: Kept, rows: readonly Row[]) => boolean,
+): Asking<Kept> {
+  if (areEnough(left, kept, kept.rows)) return kept
+  while (!kept.isWhole) {
+    const { value, done } = (kept.rest ??= gathering(site, kept, x)).next()
+    if (value instanceof Pause) yield value
+    else if (!done && areEnough(left, kept, value)) break
+  }
+  return kept
 }
 
 /** The subquery's steps, each after its rows were added to `kept`. */

@@ -28,3 +28,5 @@ analyze merged;
 merge into merged m using (select g, nextval('merging') n from generate_series(1, 8) g) s on m.id = s.g when matched then update set drawn = n, seen = currval('merging') when not matched then insert values (g, n, currval('merging'));
 select * from merged order by id;
 select n, currval('merging') from (select g, nextval('merging') n from generate_series(1, 6) g) s left join merged m on m.id > s.g + 6;
+with recursive r(i) as (select 1 union all (with w as (table r) select g from generate_series(1, 5) g where g - 1 in (select i from w) or g < 0)) select count(*) from r;
+with recursive r(i) as (select 1 union all (with w as (table r) select g from generate_series(2, 3) g where g in (select i + n from w, generate_series(1, 50000) n where n % 50000 = 1) or g < 0)) select count(*) from r;
