@@ -8,7 +8,6 @@ import { type Author, type Copy, DEFAULT_RANK, Draft, type Note } from './copy.t
 import { type History, REKEYED } from './history.ts'
 
 export type Direction = 'from' | 'to'
-export const OPPOSITE: Readonly<Record<Direction, Direction>> = { from: 'to', to: 'from' }
 
 const markOf = (direction: Direction): string => `${REKEYED}${direction}.`
 
@@ -33,3 +32,7 @@ export function otherKeyIn({ writes }: History, direction: Direction): string | 
   const mark = markOf(direction)
   return writes.findLast(({ column }) => column.startsWith(mark))?.column.slice(mark.length)
 }
+
+/** Of the history that is reached from `key` in that direction. */
+export const leadsBack = ({ writes }: History, direction: Direction, key: string): boolean =>
+  writes.some(({ column }) => column === markOf(direction === 'to' ? 'from' : 'to') + key)

@@ -5,7 +5,7 @@
  */
 import { HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { type History, NO_HISTORY, REKEYED } from '../../replication/sync/history.ts'
-import { type Direction, OPPOSITE, otherKeyIn } from '../../replication/sync/key-changes.ts'
+import { type Direction, leadsBack, otherKeyIn } from '../../replication/sync/key-changes.ts'
 import { BATCH_ROWS_MAX, readHistory } from '../../replication/sync/message.ts'
 import { idOf, type RowName, readCopies, readNotes, type StoredCopy } from './books.ts'
 import type { Step } from './ledger.ts'
@@ -24,8 +24,9 @@ export async function applyRow(step: Step, row: SyncedRow): Promise<void> {
     return await (isLeft ? takeOver(row, former) : row.apply())
   }
   const heir = row.wanted === undefined ? await endOfChanges(step, row, 'to') : undefined
-  if (heir?.wanted !== undefined) row.problem = await reasonToStay(step, row, heir)
-  if (row.problem === undefined) await row.apply()
+  if (heir?.wanted !== undefined) row.heir = heir
+  if (row.heir === undefined || row.heir.current !== undefined) await row.apply()
+  else row.problem = new SyncError('23503', `its key was changed to ${row.heir.key}, which is not applied yet`)
 }
 
 /** The next row along the marks that the table has, or is to have. */
@@ -35,7 +36,7 @@ async function endOfChanges(step: Step, row: SyncedRow, direction: Direction): P
     if (key === undefined) break
     if (step.isHopeful) throw new SyncError('40001', 'a changed key concerns two rows')
     const next = await SyncedRow.load(step, { table: row.table!.name, key })
-    if (otherKeyIn(next.history, OPPOSITE[direction]) !== last.key) break
+    if (!leadsBack(next.history, direction, last.key)) break
     if (next.current !== undefined || next.wanted !== undefined) return next
     last = next
   }
@@ -47,21 +48,10 @@ async function takeOver(row: SyncedRow, former: SyncedRow): Promise<void> {
   await row.apply(former.key)
   const code = row.problem?.code
   if (code !== undefined && BUSY.includes(code)) return
-  // A foreign key may forbid the update. Then the new row comes beside the old one, until what refers to that has followed.
+  // A foreign key may forbid the update. Then the new row comes beside the old one, which hands its dependents over when it goes.
   if (code !== undefined && code !== '42703') return await row.apply()
   former.applied(undefined)
   await former.save()
-}
-
-async function reasonToStay(step: Step, row: SyncedRow, heir: SyncedRow): Promise<SyncError | undefined> {
-  const dependent = await step.attempt(() => row.table!.unsyncedDependent(row.key))
-  if (dependent instanceof SyncError) return dependent
-  const changed = `its key was changed to ${heir.key}`
-  if (dependent !== undefined)
-    return new SyncError('23001', `${changed}, and table ${dependent}, which does not sync, refers to the old one`)
-  if (heir.current !== undefined) return undefined
-  row.heir = heir.key
-  return new SyncError('23503', `${changed}, which is not applied yet`)
 }
 
 const marksOf = (copy: StoredCopy | undefined): History =>
@@ -86,7 +76,7 @@ export async function withOtherKeys(
       if (key === undefined || row.changes === CHANGES_MAX) continue
       const name = { table: row.table, key }
       const other = rows.get(idOf(name)) ?? (await readCopies(step, [name])).get(idOf(name))?.[0]
-      if (other === undefined || otherKeyIn(marksOf(other), OPPOSITE[direction]) !== row.key) {
+      if (other === undefined || !leadsBack(marksOf(other), direction, row.key)) {
         const notes = (await readNotes(step, [name])).get(idOf(name))
         if (notes?.some(({ columns }) => columns?.[0] === row.key) === true) return undefined
         continue

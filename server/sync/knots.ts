@@ -4,6 +4,7 @@
  *
  *     unchecked: take all out ─▶ checked: delete those that go ─▶ unchecked: put the others in ─▶ checked: put each in again
  *
+ * Before a row goes whose key was changed, the others are in for a moment, so that its unsynced dependents can follow it.
  * Rows that fail are left out with those that wait for them, and the rest is tried again.
  */
 import type { Values } from '../../replication/sync/values.ts'
@@ -32,7 +33,12 @@ export async function untie(step: Step, rows: readonly SyncedRow[], waiters: Wai
 
 /** A row whose key was changed goes only if its new one comes. */
 const withHeirs = (rows: readonly SyncedRow[]): SyncedRow[] =>
-  rows.filter(({ table, heir }) => heir === undefined || rows.some((row) => row.table === table && row.key === heir))
+  rows.filter(
+    ({ table, heir }) =>
+      heir === undefined ||
+      heir.current !== undefined ||
+      rows.some((row) => row.table === table && row.key === heir.key),
+  )
 
 /** Nothing would check the rows that refer to a value which is changed this way. */
 const keepsReferenced = ({ table, current, wanted }: SyncedRow): boolean =>
@@ -61,6 +67,12 @@ async function applyTogether(
   const going = there.filter(({ wanted }) => wanted === undefined)
   const stored = new Map<SyncedRow, Values>()
   await each(there, ({ table, key }) => table!.delete(key))
+  const rekeyed = going.filter(({ heir }) => heir !== undefined)
+  if (rekeyed.length > 0) {
+    await each(staying, ({ table, key, wanted }) => table!.insert(key, wanted!))
+    await each(rekeyed, (row) => checking(true).then(() => row.handOver()))
+    await each(staying, ({ table, key }) => table!.delete(key))
+  }
   await each(going, async ({ table, key, current }) => {
     await table!.insert(key, current!)
     await checking(true)

@@ -56,8 +56,8 @@ export class SyncedRow {
   problem: SyncError | undefined
   /** Of a new row: what the table has under its former key. */
   inherited: Values | undefined
-  /** Of a deleted row: its new key, without whose row it may not go. */
-  heir: string | undefined
+  /** Of a deleted row: the one under its new key, without which it may not go. */
+  heir: SyncedRow | undefined
   readonly #step: Step
   readonly #name: readonly [string, string]
   readonly #author: Author
@@ -194,11 +194,18 @@ export class SyncedRow {
       await table.lock(formerKey ?? key)
       if (formerKey !== undefined) return this.checked(await table.rekey(formerKey, key, changes))
       if (values !== undefined) return this.checked(await table.update(key, changes))
+      await this.handOver()
       await table.delete(key)
       return undefined
     })
     if (stored instanceof SyncError) this.problem = stored
     else this.applied(stored)
+  }
+
+  /** Unsynced rows that refer to it come to refer to its heir, which the table has. */
+  async handOver(): Promise<void> {
+    const { table, key, current, heir } = this
+    if (heir !== undefined) await table!.redirect(key, current!, heir.key, new Map([...current!, ...heir.wanted!]))
   }
 
   /** Throws where a column's type has changed a value on its way in, as by rounding. */

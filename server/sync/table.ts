@@ -53,12 +53,16 @@ const SPELLING = `CASE WHEN a.atttypid >= ${FIRST_USER_OID} THEN (
 const IS_UNSYNCED = `NOT EXISTS (SELECT FROM pg_catalog.pg_trigger WHERE tgrelid = f.conrelid AND tgname = '${SYNC_TRIGGER}')`
 const nameIn = (table: string, number: string): string =>
   `(SELECT attname FROM pg_attribute WHERE attrelid = ${table} AND attnum = ${number})`
-/** Those tables of one that they refer to, each with the condition that joins `child` to `parent`. */
+/** Those that refer to a table. */
 const DEPENDENTS = `SELECT conrelid::regclass::text AS name, (
-    SELECT string_agg(format('parent.%I OPERATOR(%s.%s) child.%I',
-      ${nameIn('confrelid', 'theirs')}, oprnamespace::regnamespace, oprname, ${nameIn('conrelid', 'own')}), ' AND ')
-    FROM unnest(confkey, conpfeqop, conkey) AS pair (theirs, equals, own) JOIN pg_operator o ON o.oid = equals) AS pairs
+    SELECT json_agg(json_build_object('referenced', ${nameIn('confrelid', 'theirs')}, 'column', ${nameIn('conrelid', 'own')},
+      'equals', format('OPERATOR(%s.%s)', oprnamespace::regnamespace, oprname)))
+    FROM unnest(confkey, conffeqop, conkey) AS pair (theirs, equals, own) JOIN pg_operator o ON o.oid = equals) AS pairs
   FROM pg_constraint f WHERE confrelid = $1::regclass AND ${IS_UNSYNCED}`
+interface Dependent {
+  readonly name: string
+  readonly pairs: readonly Record<'referenced' | 'column' | 'equals', string>[]
+}
 
 interface Described {
   readonly relation: string
@@ -256,16 +260,22 @@ export class Table {
     return await this.#write('+', key, text, given, held)
   }
 
-  /** A table that does not sync, and has a row that refers to this one. */
-  async unsyncedDependent(key: string): Promise<string | undefined> {
-    for (const { name, pairs } of await this.#sql.query<{ name: string; pairs: string }>(DEPENDENTS, [
-      this.#relation,
-    ])) {
-      const text = `SELECT FROM (SELECT * FROM ONLY ${this.#relation} WHERE ${this.#where}) AS parent
-        JOIN ONLY ${name} AS child ON ${pairs} LIMIT 1`
-      if ((await this.#sql.query(text, this.#parts(key))).length > 0) return name
+  /** Makes the rows of unsynced tables refer to another row. Throws 23001 where they refer to values that both have. */
+  async redirect(key: string, values: Values, newKey: string, newValues: Values): Promise<void> {
+    const valueIn = (of: string, row: Values, column: string) =>
+      this.#parts(of)[this.key.indexOf(column)] ?? row.get(column) ?? null
+    const dependents = await this.#sql.query<Dependent>(DEPENDENTS, [this.#relation])
+    await this.#sql.execute(BEFORE_WRITING, [`+${this.name}${newKey}`])
+    for (const { name, pairs } of dependents) {
+      const before = pairs.map(({ referenced }) => valueIn(key, values, referenced))
+      const after = pairs.map(({ referenced }) => valueIn(newKey, newValues, referenced))
+      const where = pairs.map(({ column, equals }, i) => `${quoted(column)} ${equals} $${i + 1}`).join(' AND ')
+      const changes = pairs.map(({ column }, i) => `${quoted(column)} = $${pairs.length + i + 1}`).join(', ')
+      const count = await this.#sql.execute(`UPDATE ONLY ${name} SET ${changes} WHERE ${where}`, [...before, ...after])
+      if (count > 0 && before.every((value, i) => value === after[i]))
+        throw new SyncError('23001', `its key was changed to ${newKey}, and the unsynced table ${name} cannot follow`)
     }
-    return undefined
+    await this.#sql.execute(OWN_PATH)
   }
 
   async delete(key: string): Promise<void> {

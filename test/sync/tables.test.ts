@@ -229,28 +229,31 @@ test.each([1, 100])('a changed key keeps what does not sync, over two hops in ba
 test("keys that hold their parent's follow it with what does not sync", async () => {
   const [a, b] =
     await pair(`${KEPT}; CREATE TABLE c (p int REFERENCES p ON UPDATE CASCADE, n int, own text, PRIMARY KEY (p, n))
-    WITH (alopex.sync = on, alopex.sync_except = own)`)
-  await b.sql(`INSERT INTO p VALUES (1, NULL, 'x'), (2, 'unique', 'y'); INSERT INTO c VALUES (1, 1, 'v'), (2, 1, 'w')`)
+    WITH (alopex.sync = on, alopex.sync_except = own);
+    CREATE TABLE local (p int, n int, FOREIGN KEY (p, n) REFERENCES c ON UPDATE CASCADE ON DELETE CASCADE)`)
+  await b.sql(`INSERT INTO p VALUES (1, NULL, 'x'), (2, 'unique', 'y'); INSERT INTO c VALUES (1, 1, 'v'), (2, 1, 'w');
+    INSERT INTO local SELECT p, n FROM c`)
   await inSync(a)
   await a.sql('UPDATE p SET id = id + 10')
   await inSync(a)
   expect([await printed(b, 'p'), await printed(b, 'c')]).toEqual(['(11,,x) (12,unique,y)', '(11,1,v) (12,1,w)'])
+  expect(await printed(b, 'local')).toBe('(11,1) (12,1)')
 })
 
-test('a row keeps its old key while an unsynced row cannot follow, or the new one is refused', async () => {
+test('unsynced rows follow a key without a cascade, and a row keeps its old key while the new one is refused', async () => {
   const [a, b] = await pair(
     KEPT,
     `${KEPT}; CREATE TABLE local (p int REFERENCES p ON DELETE CASCADE); ALTER TABLE p ADD CONSTRAINT picky CHECK (id <> 12)`,
   )
-  await b.sql(`INSERT INTO p VALUES (1, NULL, 'x'), (2, NULL, 'y'); INSERT INTO local VALUES (1)`)
+  await b.sql(`INSERT INTO p VALUES (1, 'n', 'x'), (2, NULL, 'y'); INSERT INTO local VALUES (1)`)
   await inSync(a)
   await a.sql('UPDATE p SET id = id + 10')
   await unapplied(a)
-  expect((await letters(b)).sort()).toEqual(['p 1 23001', 'p 12 23514', 'p 2 23503'])
-  await b.sql('UPDATE local SET p = 11; ALTER TABLE p DROP CONSTRAINT picky')
+  expect((await letters(b)).sort()).toEqual(['p 12 23514', 'p 2 23503'])
+  await b.sql('ALTER TABLE p DROP CONSTRAINT picky')
   await ok(b.retryFailed())
   await inSync(a)
-  expect([await printed(b, 'p'), await printed(b, 'local')]).toEqual(['(11,,x) (12,,y)', '(11)'])
+  expect([await printed(b, 'p'), await printed(b, 'local')]).toEqual(['(11,n,x) (12,,y)', '(11)'])
 })
 
 test('schemas that differ: what fits is applied, the rest when the schema has caught up', async () => {
