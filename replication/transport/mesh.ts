@@ -90,7 +90,7 @@ export class Mesh {
   readonly #options: MeshOptions
   readonly #credentials: () => Credentials
   #server: Server | undefined
-  readonly #heard = new Map<NodeId, { readonly socket: Socket; at: number }>()
+  readonly #heard = new Map<NodeId, { readonly socket: Socket; readonly instance: string | undefined; at: number }>()
   readonly #peers = new Map<NodeId, Peer>()
   readonly #sockets = new Set<Socket>()
 
@@ -228,7 +228,10 @@ export class Mesh {
       from = hello.from
       reader.frameBytesMax = FRAME_BYTES_MAX
       socket.setTimeout(0)
-      this.#heard.set(from, { socket, at: performance.now() })
+      const before = this.#heard.get(from)
+      // If that process was only paused, it has to say again where it listens.
+      if (before?.instance !== instance) before?.socket.destroy()
+      this.#heard.set(from, { socket, instance, at: performance.now() })
       write(socket, greeting)
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
