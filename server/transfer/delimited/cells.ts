@@ -54,21 +54,21 @@ const WORDS: ReadonlyMap<string, string> = new Map([
 ])
 export const truthOf = (cell: string): string | undefined => WORDS.get(cell.trim().toLowerCase())
 
-/** With the spellings of other languages that begin alike. Each may be cut short, down to three letters. */
+/** With the spellings of other languages that begin alike, but without words such as Market, Junk or Decks. */
 const MONTHS = [
-  'january januari janvier janeiro',
-  'february februarie febrero febbraio',
-  'march mars marzo marts martie marca marco marec maret',
-  'aprile aprilie',
-  'mayo',
-  'june junio junho junij juny',
-  'july juliol julho julij',
-  'augusti augustus',
-  'september septembre septiembre septembrie',
-  'october octobre octubre octombrie',
-  'november novembre noviembre novembro',
-  'december decembre decembrie',
-].map((names) => names.split(' '))
+  /^jan(u.*|v.*|eiro|ar)?$/,
+  /^feb/,
+  /^mar(c[aeho]?|zo|s|so|t|t[asu]|tie|ec|et|zec)?$/,
+  /^apr(il.*|el)?$/,
+  /^may(o|is)?$/,
+  /^jun([aey]|i[aejo]?|ius|ho)?$/,
+  /^jul([ay]|ai|i[aejo]?|ius|iol|ho)?$/,
+  /^aug(us.*)?$/,
+  /^sep(t|ti?em.*)?$/,
+  /^oct([ou]m?b.*)?$/,
+  /^nov(i?em.*)?$/,
+  /^dec(em.*)?$/,
+]
 const MONTH = String.raw`(?<month>[a-z]{3,})\.?`
 const TIME = String.raw`(?:(?:T|,?\s+)(?<hour>\d{1,2}):(?<minute>\d{2})(?::(?<second>\d{2}(?:[.,]\d{1,6})?))?\s*(?<half>[ap]\.?m\.?)?\s*(?<zone>Z|UTC|[-+]\d{2}(?::?\d{2})?)?)?`
 const dated = (day: string): RegExp => new RegExp(`^${day}${TIME}$`, 'i')
@@ -104,8 +104,7 @@ export function momentOf(cell: string, days: DayOrder): Moment | undefined {
 }
 
 /** From 1; 0: none. */
-const monthCalled = (word: string): number =>
-  MONTHS.findIndex((names) => names.some((name) => name.startsWith(word))) + 1
+const monthCalled = (word: string): number => MONTHS.findIndex((spellings) => spellings.test(word)) + 1
 
 type Parts = Readonly<Record<string, string | undefined>>
 function momentFrom(parts: Parts, day: number, month: number): Moment | undefined {
