@@ -31,7 +31,7 @@ import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
 import { followExtensions } from './privileges/extension-grants.ts'
 import { lockRoles } from './privileges/role-locks.ts'
-import { objectsIn, vacantSchemas } from './tables/temporary-schemas.ts'
+import { claimSchemaName } from './tables/temporary-schemas.ts'
 import { lockLabels } from './types/enum-labels.ts'
 
 export interface Ddl {
@@ -375,17 +375,9 @@ function temporaryNamespace(ddl: Ddl): Oid {
     'T',
     `permission denied to create temporary tables in database "${editor.databaseName}"`,
   )
-  const free = vacantSchemas(session, editor)
-  for (const { namespace } of objectsIn(editor, free)) free.delete(namespace)
-  let row: NamespaceRow | undefined
-  for (let n = 1; row === undefined; n++) {
-    const name = `pg_temp_${n}`
-    const found = editor.namespaceByName(name)
-    if (found === undefined) {
-      row = { oid: editor.nextOid(), name, owner: oid(10) }
-      editor.put('namespace', row)
-    } else if (free.has(found.oid)) row = found
-  }
+  const name = claimSchemaName(session, editor)
+  let row = editor.namespaceByName(name)
+  if (row === undefined) editor.put('namespace', (row = { oid: editor.nextOid(), name, owner: oid(10) }))
   session.tempNamespace = row.oid
   const made = row.oid
   session.hooks.ended.push((committed) => {

@@ -13,6 +13,25 @@ const KINDS = ['function', 'operator', 'collation', 'search-configuration', 'sea
 export const sessionsOfDatabase = ({ server, databaseOid }: Backend): Backend[] =>
   [...server.backends.values()].filter((other) => other.databaseOid === databaseOid)
 
+/** A schema that another transaction is making cannot be seen yet, and making it too would wait for that one's end. */
+const claims = new WeakMap<Backend, string>()
+
+/** Of an empty schema that nobody has, or of one that is still to be made. */
+export function claimSchemaName(session: Backend, catalog: Catalog): string {
+  const free = vacantSchemas(session, catalog)
+  for (const { namespace } of objectsIn(catalog, free)) free.delete(namespace)
+  claims.delete(session)
+  const claimed = new Set(sessionsOfDatabase(session).map((other) => claims.get(other)))
+  const committed = session.server.catalogs.catalog(session.databaseOid)
+  for (let number = 1; ; number++) {
+    const name = `pg_temp_${number}`
+    const found = catalog.namespaceByName(name) ?? committed.namespaceByName(name)
+    if (claimed.has(name) || (found !== undefined && !free.has(found.oid))) continue
+    claims.set(session, name)
+    return name
+  }
+}
+
 /** Those that no session has. */
 export function vacantSchemas(session: Backend, catalog: Catalog): Set<Oid> {
   const temporary = [...catalog.ownAll('namespace')].filter(({ name }) => name.startsWith('pg_temp_'))
