@@ -203,6 +203,21 @@ export async function lockName(
   ddl.editor.rebase()
 }
 
+/** False: the name is taken. Then it is not locked either, so that CREATE … IF NOT EXISTS keeps nobody waiting. */
+export async function claimName(
+  ddl: Ddl,
+  kind: DescriptorKind,
+  name: Parameters<typeof lockName>[2],
+  holder: () => object | undefined,
+): Promise<boolean> {
+  ddl.editor.rebase()
+  if (holder() === undefined) await lockName(ddl, kind, name)
+  return holder() === undefined
+}
+
+export const claimRelationName = (ddl: Ddl, namespace: Oid, name: string): Promise<boolean> =>
+  claimName(ddl, 'relation', { name, namespace }, () => ddl.editor.relationByName(namespace, name))
+
 // ── Names ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export const shownName = (name: { readonly schemaname?: string; readonly relname?: string }): string =>

@@ -11,11 +11,11 @@ import { PUBLIC } from '../types/oids.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
 import {
   binder,
+  claimRelationName,
   current,
   type Ddl,
   defineDdl,
   itemsOf,
-  lockName,
   openRelation,
   requireMember,
   requireOwner,
@@ -342,8 +342,7 @@ async function alterSchema(ddl: Ddl, node: AlterObjectSchemaStmt): Promise<void>
   checkMove(ddl, row.namespace, target)
   if (row.namespace === target.oid) return
   for (const each of [row, ...parts(ddl, row)]) {
-    await lockName(ddl, 'relation', { name: each.name, namespace: target.oid })
-    if (ddl.editor.relationByName(target.oid, each.name) !== undefined)
+    if (!(await claimRelationName(ddl, target.oid, each.name)))
       throw sqlError('42P07', `relation "${each.name}" already exists in schema "${target.name}"`)
     update(ddl, { ...current(ddl, each.oid), namespace: target.oid })
   }
@@ -570,9 +569,7 @@ function freeRoutineName(ddl: Ddl, row: FunctionRow, namespace: NamespaceRow, na
 
 /** An index of a constraint takes the constraint with it. */
 async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise<void> {
-  await lockName(ddl, 'relation', { name, namespace: row.namespace })
-  if (ddl.editor.relationByName(row.namespace, name) !== undefined)
-    throw sqlError('42P07', `relation "${name}" already exists`)
+  if (!(await claimRelationName(ddl, row.namespace, name))) throw sqlError('42P07', `relation "${name}" already exists`)
   update(ddl, { ...current(ddl, row.oid), name })
   if (row.rowType !== 0) changeType(ddl, row.rowType, { name })
   renameInside(ddl, row.oid, row.name, name, 0)

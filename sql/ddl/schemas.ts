@@ -6,7 +6,7 @@ import { tagOf } from '../parser/parser.ts'
 import { makeStatement } from '../session/statement.ts'
 import { utilityFor } from '../session/utility.ts'
 import { sqlError } from '../types/error.ts'
-import { type Ddl, defineDdl, lockName, notice, requireMember, requireRight, roleFrom, roleOf } from './context.ts'
+import { claimName, type Ddl, defineDdl, notice, requireMember, requireRight, roleFrom, roleOf } from './context.ts'
 
 export function registerSchemas(): void {
   defineDdl('CreateSchemaStmt', 'CREATE SCHEMA', async (ddl, node) => {
@@ -51,8 +51,7 @@ export async function makeSchema(ddl: Ddl, name: string, owner: Oid): Promise<bo
     throw sqlError('42939', `unacceptable schema name "${name}"`, {
       detail: 'The prefix "pg_" is reserved for system schemas.',
     })
-  await lockName(ddl, 'namespace', { name })
-  if (editor.namespaceByName(name) !== undefined) return false
+  if (!(await claimName(ddl, 'namespace', { name }, () => editor.namespaceByName(name)))) return false
   editor.put('namespace', { oid: editor.nextOid(), name, owner })
   return true
 }

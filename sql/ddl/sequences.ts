@@ -4,10 +4,10 @@ import type { RelationRow, SequenceRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import { missing } from './alter-target.ts'
 import {
+  claimRelationName,
   current,
   type Ddl,
   defineDdl,
-  lockName,
   noRelation,
   notice,
   openRelation,
@@ -28,8 +28,7 @@ export function registerSequences(): void {
     const name = node.sequence!
     const { namespace, temporary } = relationNamespace(ddl, name)
     if (temporary) await prepareTemporary(ddl)
-    await lockName(ddl, 'relation', { name: name.relname!, namespace: namespace.oid })
-    if (ddl.editor.relationByName(namespace.oid, name.relname!) !== undefined) {
+    if (!(await claimRelationName(ddl, namespace.oid, name.relname!))) {
       if (node.if_not_exists !== true) throw sqlError('42P07', `relation "${name.relname}" already exists`)
       notice(ddl, `relation "${name.relname}" already exists, skipping`, '42P07')
       return 'CREATE SEQUENCE'

@@ -77,3 +77,13 @@ test('a comment that waits for another does not hold its object', async () => {
   const comment = `comment on domain d is 'mine'`
   expect((await race(comment, comment, 'alter domain d set not null; commit')).answer).toContain('COMMENT')
 })
+
+test('IF NOT EXISTS of what is there keeps nobody waiting', async () => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  const setUp = `create schema if not exists s; create table if not exists t (a int); create index if not exists i on t (a);
+    create sequence if not exists q; create materialized view if not exists m as select 1`
+  await ask(setUp)
+  await ask(`begin; ${setUp}`, 'first')
+  expect(await ask(`set lock_timeout = '1s'; ${setUp}; grant select on t to public`)).toMatch(/GRANT$/)
+})

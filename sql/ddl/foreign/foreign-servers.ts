@@ -7,6 +7,7 @@ import type { ServerRow, UserMappingRow, WrapperRow } from '../../catalog/descri
 import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import {
+  claimName,
   type Ddl,
   defineDdl,
   hasRight,
@@ -70,8 +71,11 @@ export function registerForeignServers(): void {
     return 'ALTER FOREIGN DATA WRAPPER'
   })
   defineDdl('CreateForeignServerStmt', 'CREATE SERVER', async (ddl, node) => {
-    await lockName(ddl, SERVER, { name: node.servername!, namespace: NONE })
-    if (findNamed(ddl, SERVER, parts(node.servername)) !== undefined) {
+    if (
+      !(await claimName(ddl, SERVER, { name: node.servername!, namespace: NONE }, () =>
+        findNamed(ddl, SERVER, parts(node.servername)),
+      ))
+    ) {
       skip(ddl, node.if_not_exists, '42710', `server "${node.servername}" already exists`)
       return 'CREATE SERVER'
     }

@@ -11,11 +11,11 @@ import { truthOf } from '../attributes.ts'
 import {
   type Allowed,
   beginDdl,
+  claimRelationName,
   current,
   type Ddl,
   defineDdl,
   KIND_WORDS,
-  lockName,
   lockObject,
   lockPartitions,
   lockRelation,
@@ -226,7 +226,7 @@ async function createIndex(ddl: Ddl, node: IndexStmt): Promise<void> {
   // Whoever is waited for may have chosen the same.
   do {
     name = chosen()
-    await lockName(ddl, 'relation', { name, namespace: table.namespace })
+    await claimRelationName(ddl, table.namespace, name)
   } while (name !== chosen())
   if (ddl.editor.relationByName(table.namespace, name) !== undefined) {
     if (node.if_not_exists !== true) throw sqlError('42P07', `relation "${name}" already exists`)

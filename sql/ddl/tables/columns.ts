@@ -25,7 +25,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { binder, type Ddl, lockName, qualifiedName, requireRight } from '../context.ts'
+import { binder, claimRelationName, type Ddl, qualifiedName, requireRight } from '../context.ts'
 import { chooseRelationName } from '../names.ts'
 import { putSequence, sequenceOptions } from '../sequence-options.ts'
 import { isImmutable } from '../volatility.ts'
@@ -263,8 +263,7 @@ export async function makeOwnedSequence(
   const wanted = parsed.name === undefined ? undefined : qualifiedName(parsed.name)
   const name =
     wanted?.name ?? chooseRelationName(ddl.editor, table.namespace, table.name, column.name, 'seq', false, [table.name])
-  await lockName(ddl, 'relation', { name, namespace: table.namespace })
-  if (ddl.editor.relationByName(table.namespace, name) !== undefined)
+  if (!(await claimRelationName(ddl, table.namespace, name)))
     throw sqlError('42P07', `relation "${name}" already exists`)
   const made = putSequence(
     ddl,

@@ -12,9 +12,9 @@ import { sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import {
   binder,
+  claimRelationName,
   current,
   type Ddl,
-  lockName,
   lockPartitions,
   lookUpRelation,
   noRelation,
@@ -170,8 +170,7 @@ async function addKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Adding)
           'key',
           true,
         )
-  await lockName(ddl, 'relation', { name, namespace: table.namespace })
-  if (ddl.editor.relationByName(table.namespace, name) !== undefined)
+  if (!(await claimRelationName(ddl, table.namespace, name)))
     throw sqlError('42P07', `relation "${name}" already exists`)
   requireFree(table, name)
   if (primary) {

@@ -7,7 +7,7 @@ import type { ConstraintRow, IndexKey } from '../../catalog/catalog.ts'
 import { readRow } from '../../catalog/functions/functions-describe.ts'
 import { operatorSignature } from '../../catalog/names.ts'
 import { sqlError } from '../../types/error.ts'
-import { binder, current, type Ddl, lockName } from '../context.ts'
+import { binder, claimRelationName, current, type Ddl } from '../context.ts'
 import { bindPredicate, findColumn, includeColumns, keyOfElement, putIndex } from '../indexes/index-make.ts'
 import { chooseRelationName, indexColumnNames, nameAddition } from '../names.ts'
 import { type Adding, append, requireFree } from './constraint-rows.ts'
@@ -43,8 +43,7 @@ export async function addExclusion(ddl: Ddl, tableOid: Oid, node: Constraint, ad
     node.conname === undefined || node.conname === ''
       ? chooseRelationName(ddl.editor, table.namespace, table.name, addition, 'excl', true)
       : node.conname
-  await lockName(ddl, 'relation', { name, namespace: table.namespace })
-  if (ddl.editor.relationByName(table.namespace, name) !== undefined)
+  if (!(await claimRelationName(ddl, table.namespace, name)))
     throw sqlError('42P07', `relation "${name}" already exists`)
   requireFree(table, name)
   const deferrable = node.deferrable === true

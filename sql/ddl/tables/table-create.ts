@@ -16,12 +16,12 @@ import { setComment } from '../comment.ts'
 import {
   binder,
   CLASS,
+  claimRelationName,
   current,
   type Ddl,
   defineDdl,
   hasRight,
   KIND_WORDS,
-  lockName,
   noRelation,
   notice,
   openRelation,
@@ -85,8 +85,7 @@ export async function newRelation(
     await prepareTemporary(ddl)
   }
   const relname = name.relname!
-  await lockName(ddl, 'relation', { name: relname, namespace: namespace.oid })
-  if (ddl.editor.relationByName(namespace.oid, relname) !== undefined) {
+  if (!(await claimRelationName(ddl, namespace.oid, relname))) {
     if (!ifNotExists) throw sqlError('42P07', `relation "${relname}" already exists`)
     notice(ddl, `relation "${relname}" already exists, skipping`, '42P07')
     return undefined

@@ -12,12 +12,12 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import { collatorFor, isByteOrder } from '../../types/text/collator.ts'
 import {
   binder,
+  claimName,
   creationNamespace,
   type Ddl,
   defineDdl,
   isUpgraded,
   itemsOf,
-  lockName,
   notice,
   qualifiedName,
   requireOwner,
@@ -39,8 +39,11 @@ export async function createCollation(ddl: Ddl, node: DefineStmt): Promise<void>
   const { schema, name } = qualifiedName(node.defnames ?? [])
   const namespace = creationNamespace(ddl, schema)
   const made = definitionOf(ddl, node)
-  await lockName(ddl, 'relation', { name: `collation ${name}`, namespace: namespace.oid })
-  if (ddl.editor.collationByName(namespace.oid, name) !== undefined) {
+  if (
+    !(await claimName(ddl, 'relation', { name: `collation ${name}`, namespace: namespace.oid }, () =>
+      ddl.editor.collationByName(namespace.oid, name),
+    ))
+  ) {
     if (node.if_not_exists !== true) throw sqlError('42710', `collation "${name}" already exists`)
     notice(ddl, `collation "${name}" already exists, skipping`, '42710')
     return
