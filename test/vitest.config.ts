@@ -1,5 +1,5 @@
 /**
- * Every test file in a process of its own, two at a time: many of them start servers, and two cores must be enough. The
+ * Every test file in a process of its own, three at a time: two cores must be enough, and tests of clusters often wait. The
  * limits only end what hangs: no test passes or fails by how fast the machine is.
  */
 import { defineConfig } from 'vitest/config'
@@ -21,7 +21,7 @@ export default defineConfig({
     env: { ALOPEX_THREADS: '1' },
     pool: 'forks',
     // Those that share a cluster take turns.
-    maxWorkers: process.env.TEST_NODES === undefined ? 2 : 1,
+    maxWorkers: process.env.TEST_NODES === undefined ? 3 : 1,
     testTimeout: 120_000,
     hookTimeout: 120_000,
     expect: { poll: { timeout: 100_000, interval: 20 } },
