@@ -75,6 +75,6 @@ const extreme = (takes: (order: number) => boolean): AggregateBody<ArrayValue | 
 export const ARRAY_AGGREGATES = {
   'array_agg(anynonarray)': collectValues,
   'array_agg(anyarray)': collectArrays,
-  'max(anyarray)': extreme((order) => order > 0),
-  'min(anyarray)': extreme((order) => order < 0),
+  'max(anyarray)': extreme((order) => order >= 0),
+  'min(anyarray)': extreme((order) => order <= 0),
 } as AggregateTable

@@ -2,8 +2,10 @@
  * The comparison operators of the six types and between date, timestamp and timestamptz; min and max come from the same
  * orders. A date beyond the timestamps' range still compares: its midnight is only too large for the type, not for us.
  */
-import type { AggregateBody, AggregateTable, FunctionBody, FunctionTable } from '../function.ts'
+
+import type { AggregateTable, FunctionBody, FunctionTable } from '../function.ts'
 import { bound, scalar } from '../function.ts'
+import { extremes } from '../misc/extremes.ts'
 import type { Int64, Interval, TimeTz, Value } from '../value.ts'
 import { compareIntervals, compareTimeTz } from './compare.ts'
 import { fromLocal } from './convert.ts'
@@ -78,28 +80,11 @@ export const ORDER_FUNCTIONS: FunctionTable = {
   ...across('timestamp', 'timestamptz', { left: fromLocal, right: same }),
 }
 
-/** The value that wins against all before it; the first stays among equals. */
-const extreme = (wins: (a: never, b: never) => boolean): AggregateBody<Value> => ({
-  strict: true,
-  bind: () => ({
-    init: () => null,
-    step: (state: Value, value: Value) => (state === null || wins(value as never, state as never) ? value : state),
-    final: (state: Value) => state,
-  }),
-})
-
-export const ORDER_AGGREGATES: AggregateTable = Object.fromEntries(
-  (
-    [
-      ['date', numbers],
-      ['time', numbers],
-      ['timestamp', numbers],
-      ['timestamptz', numbers],
-      ['timetz', compareTimeTz],
-      ['interval', compareIntervals],
-    ] as [string, (a: never, b: never) => number][]
-  ).flatMap(([type, compare]) => [
-    [`min(${type})`, extreme((a, b) => compare(a, b) < 0) as AggregateBody],
-    [`max(${type})`, extreme((a, b) => compare(a, b) > 0) as AggregateBody],
-  ]),
-)
+export const ORDER_AGGREGATES: AggregateTable = {
+  ...extremes('date', numbers),
+  ...extremes('time', numbers),
+  ...extremes('timestamp', numbers),
+  ...extremes('timestamptz', numbers),
+  ...extremes('timetz', compareTimeTz),
+  ...extremes('interval', compareIntervals),
+}

@@ -12,10 +12,15 @@ export function fold<T extends Value>(combine: (state: T, value: T) => T): Aggre
   return { strict: true, bind: () => steps }
 }
 
-/** min(type) and max(type) by a compare function; of equals the first stays. */
+/** min(type) and max(type) by a compare function; of equals, such as 1.0 and 1.00, PostgreSQL keeps the last, but for bpchar. */
 export function extremes<T extends Value>(type: string, compare: (a: T, b: T) => number): AggregateTable {
+  if (type === 'bpchar')
+    return {
+      'min(bpchar)': fold<T>((a, b) => (compare(b, a) < 0 ? b : a)),
+      'max(bpchar)': fold<T>((a, b) => (compare(b, a) > 0 ? b : a)),
+    }
   return {
-    [`min(${type})`]: fold<T>((a, b) => (compare(b, a) < 0 ? b : a)),
-    [`max(${type})`]: fold<T>((a, b) => (compare(b, a) > 0 ? b : a)),
+    [`min(${type})`]: fold<T>((a, b) => (compare(b, a) <= 0 ? b : a)),
+    [`max(${type})`]: fold<T>((a, b) => (compare(b, a) >= 0 ? b : a)),
   }
 }

@@ -18,3 +18,5 @@ create aggregate total(int2) (stype = int8, sfunc = int2_sum, mstype = int8[], m
 create aggregate tally(*) (stype = int8, sfunc = int8inc, initcond = '0', mstype = int8, msfunc = int8inc, minvfunc = int8dec, minitcond = '0');
 select total(id) over w, total(id::int2) over w from readings window w as (order by id rows 2 preceding) order by id;
 select tally(*) over w from readings window w as (order by id rows 2 preceding) order by id;
+select min(x) over (order by i rows 1 preceding) from (values (1, 1.0), (2, 1.00)) v (i, x);
+select max(n), min(i), max(f), min(a), octet_length(max(c)) from (values (1.0, interval '1 day', 0::float8, array[1.0], 'a'::bpchar), (1.00, '24 hours', '-0', array[1.00], 'a  ')) v (n, i, f, a, c);
