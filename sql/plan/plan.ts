@@ -436,7 +436,7 @@ export interface InsertPlan {
   readonly checks: readonly ViewCheck[]
   readonly policies: readonly PolicyCheck[]
 }
-/** WITH CHECK OPTION of a view that is written through; over the new row's live columns. */
+/** WITH CHECK OPTION of a view that is written through; over the new row's live columns and its tableoid. */
 export interface ViewCheck {
   readonly view: string
   readonly condition: Expression

@@ -116,20 +116,24 @@ function defaultOf(level: Level, column: RelationRow['columns'][number]): Expres
 /** WITH CHECK OPTION, over the new row. */
 function planChecks(level: Level, modify: Modify, row: RelationRow): ViewCheck[] {
   if (readsVersion(modify.checks ?? [], modify.relation)) throw notSupported('WITH CHECK OPTION over system columns')
-  const layout = layoutOf(liveColumns(row).map((column) => varOf(modify.relation, column)))
   return (modify.checks ?? []).map(({ view, condition }) => ({
     view,
-    condition: level.lower(wholeRows(condition, modify.relation, row), layout),
+    condition: overOneRow(level, condition, modify, row),
   }))
 }
 
 /** Row-level security, over the row that is asked about. */
 function planPolicies(level: Level, modify: Modify, row: RelationRow): PolicyCheck[] {
-  const layout = layoutOf(liveColumns(row).map((column) => varOf(modify.relation, column)))
   return (modify.policies ?? []).map((check) => ({
     ...check,
-    condition: level.shared.fold(level.lower(wholeRows(check.condition, modify.relation, row), layout)),
+    condition: level.shared.fold(overOneRow(level, check.condition, modify, row)),
   }))
+}
+
+/** Over the live columns, and behind them the oid of the table that the row lies in. */
+function overOneRow(level: Level, condition: Expression, { relation }: Modify, row: RelationRow): Expression {
+  const layout = layoutOf([...liveColumns(row).map((column) => varOf(relation, column)), tableOidOf(relation)])
+  return level.lower(wholeRows(condition, relation, row, true), layout)
 }
 
 function planConflict(

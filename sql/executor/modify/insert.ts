@@ -540,7 +540,7 @@ class Conflicts {
     txn.noteRead(key)
     const { written } = txn
     // Before WHERE, whose functions could tell what is in the row.
-    this.#run.askPolicies?.('conflicting', old)
+    this.#run.askPolicies?.('conflicting', old, this.#run.writer.table.oid)
     if (this.#where !== undefined) {
       let holds: boolean | undefined
       while ((holds = repeatable(this.#x, this.#where, both)) === undefined) yield stopOf(this.#x)

@@ -81,7 +81,7 @@ function* changed(change: ViewChange, x: Execution): Steps {
       const old = operation === 'insert' ? undefined : row.slice(0, width)
       const made = triggers === undefined ? (next ?? old!) : yield* triggers.instead(operation, old, next)
       if (made === undefined) continue
-      check?.(made)
+      check?.(made, change.view.oid)
       x.affected++
       if (x.sliceOver()) yield SLICE_OVER
       if (returning === undefined) continue

@@ -1,16 +1,17 @@
 /** Row-level security, asked of one row at a time: before a new row's constraints, and of rows that are to be changed. */
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { PolicyCheck } from '../../plan/query.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
-import { compilePredicate } from '../expression/compile.ts'
 import type { Execution } from '../operator.ts'
+import { compileRowCondition } from './row-condition.ts'
 
 export type PolicyQuestion = PolicyCheck['of']
 
 /** Throws 42501. */
-export type AskPolicies = (of: PolicyQuestion, row: Row) => void
+export type AskPolicies = (of: PolicyQuestion, row: Row, holder: Oid) => void
 
 /** Undefined when no policy holds. */
 export function compilePolicies(
@@ -19,12 +20,13 @@ export function compilePolicies(
   env: CompileEnv,
 ): { bind(x: Execution): AskPolicies } | undefined {
   if (checks.length === 0) return undefined
-  const compiled = checks.map((check) => ({ ...check, holds: compilePredicate(check.condition, env) }))
+  const compiled = checks.map((check) => ({ ...check, holds: compileRowCondition(check.condition, table, env) }))
   return {
     bind(x) {
       const bound = compiled.map(({ of, policy, holds }) => ({ of, policy, holds: holds.bind(x) }))
-      return (asked, row) => {
-        for (const { of, policy, holds } of bound) if (of === asked && !holds(row)) throw violation(of, policy, table)
+      return (asked, row, holder) => {
+        for (const { of, policy, holds } of bound)
+          if (of === asked && !holds(row, holder)) throw violation(of, policy, table)
       }
     },
   }

@@ -15,6 +15,7 @@
  * A unique entry is locked by whoever adds or removes it, so that two transactions cannot both think it is free; any other
  * entry carries its row's key, and that row's lock protects it. What foreign keys have to do goes to the statement's queue.
  */
+
 import type { Key } from '../../../storage/keys/brand.ts'
 import { createKeyEncoder } from '../../../storage/keys/encode.ts'
 import type { LockStrength, Txn } from '../../../storage/kv/kv.ts'
@@ -33,6 +34,7 @@ import { ExclusionRun } from './exclusion.ts'
 import type { ForeignQueue } from './modify-foreign.ts'
 import type { AskPolicies } from './modify-policies.ts'
 import { type IndexWriter, sameImage, type TableWriter } from './modify-table.ts'
+import type { CheckViews } from './modify-view.ts'
 import { isChanged } from './recheck.ts'
 import { asReturned, type Destination, destination, Router } from './route.ts'
 import { type TriggerRun, triggersOf } from './triggers.ts'
@@ -264,7 +266,7 @@ export class TableRun {
   /** Where the last row went. */
   key = '' as Key
   /** WITH CHECK OPTION of the views that the statement names: throws 44000. */
-  checkViews: ((row: Row) => void) | undefined
+  checkViews: CheckViews | undefined
   /** Of the row that was prepared last. They are asked once it is written: their functions may look it up. */
   #asksViews = false
   /** Row-level security, where policies hold for whoever changes rows. */
@@ -337,7 +339,7 @@ export class TableRun {
   prepare(row: MutableRow, by?: 'inserted' | 'updated', routed = false, update?: Updating): void {
     const { notNull, checks } = this.writer
     this.generate(row, update)
-    if (by !== undefined) this.askPolicies?.(by, row)
+    if (by !== undefined) this.askPolicies?.(by, row, this.writer.table.oid)
     for (let i = 0; i < notNull.length; i++) {
       const { position, column } = notNull[i]!
       if (row[position] === null)
@@ -376,8 +378,9 @@ export class TableRun {
   partition({ table, outside }: Destination): TableRun {
     const run = this.beside(table)
     const { askPolicies, checkViews } = this
-    if (askPolicies !== undefined) run.askPolicies ??= (of, row) => askPolicies(of, outside(row as MutableRow))
-    if (checkViews !== undefined) run.checkViews ??= (row) => checkViews(outside(row as MutableRow))
+    if (askPolicies !== undefined)
+      run.askPolicies ??= (of, row, holder) => askPolicies(of, outside(row as MutableRow), holder)
+    if (checkViews !== undefined) run.checkViews ??= (row, holder) => checkViews(outside(row as MutableRow), holder)
     return run
   }
 
@@ -415,7 +418,7 @@ export class TableRun {
     this.#queue.versions?.push(this.versionAt(key))
     if (this.triggers?.readsVersions === true) this.triggers.versions = { old: undefined, new: this.versionAt(key) }
     if (this.#watched) this.#queue.inserted(this.writer, key, row)
-    if (this.#asksViews) this.checkViews?.(row)
+    if (this.#asksViews) this.checkViews?.(row, this.writer.table.oid)
     return undefined
   }
 
@@ -621,7 +624,7 @@ export class TableRun {
     if (this.triggers?.readsVersions === true)
       this.triggers.versions = { old: this.triggers.versions?.old, new: this.versionAt(newKey) }
     if (this.#watched) this.#queue.updated(this.writer, old, newKey, row, this.#isOwn)
-    if (this.#asksViews) this.checkViews?.(row)
+    if (this.#asksViews) this.checkViews?.(row, this.writer.table.oid)
     return undefined
   }
 
