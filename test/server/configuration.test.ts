@@ -89,6 +89,18 @@ test('what ALTER SYSTEM writes holds after a reload, in every session that did n
   ])
 })
 
+test("ALTER SYSTEM writes a parameter of the user's own once the session has met it", async () => {
+  const [one, two] = [await connect(), await connect()]
+  await expect(one("alter system set app.shop.region = 'north'")).rejects.toMatchObject({ code: '42704' })
+  await one("set app.shop.region = ''")
+  await one(`alter system set "App".shop.region = 'the "north"'`)
+  await one('select pg_reload_conf()')
+  expect(await two('show app.shop.region')).toEqual([['the "north"']])
+  await two('alter system reset app.shop.region')
+  await two('select pg_reload_conf()')
+  expect(await two('show app.shop.region')).toEqual([['']])
+})
+
 test('a wrong value in a file keeps what was there, and the others are taken', async () => {
   const run = await connect()
   writeFileSync(file, '[settings]\nwork_mem = "lots"\nlock_timeout = 6\n')

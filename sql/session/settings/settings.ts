@@ -509,16 +509,18 @@ const NOT_OF_SYSTEM: ReadonlySet<string> = new Set(
   `config_file data_directory role session_authorization transaction_deferrable transaction_isolation
    transaction_read_only`.split(/\s+/),
 )
-/** What ALTER SYSTEM may write: the name as it is known. Throws 42704, 55P02, 22023. */
-export function checkSystemSetting(name: string, value: string | undefined): string {
+/**
+ * What ALTER SYSTEM may write: the name as it is known. One of the user's own is written only if the session has met it, as in
+ * PostgreSQL 15. Throws 42704, 55P02, 22023.
+ */
+export function checkSystemSetting(name: string, value: string | undefined, session: SessionSettings): string {
   const definition = settingDefinition(name)
-  if (definition === undefined) throw unrecognized(name)
-  if (definition.context === 'internal' || NOT_OF_SYSTEM.has(definition.name))
+  if (!session.has(name)) throw unrecognized(name)
+  if (definition !== undefined && (definition.context === 'internal' || NOT_OF_SYSTEM.has(definition.name)))
     throw sqlError('55P02', `parameter "${definition.name}" cannot be changed`)
-  if (value === undefined) return definition.name
-  canonical(definition, value, DEFAULT_SETTINGS)
-  if (value.includes('\n')) throw sqlError('22023', 'parameter value for ALTER SYSTEM must not contain a newline')
-  return definition.name
+  if (definition !== undefined && value !== undefined) canonical(definition, value, DEFAULT_SETTINGS)
+  if (value?.includes('\n')) throw sqlError('22023', 'parameter value for ALTER SYSTEM must not contain a newline')
+  return definition?.name ?? name.toLowerCase()
 }
 
 export function checkContext(

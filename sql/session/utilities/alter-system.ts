@@ -25,7 +25,7 @@ export function registerAlterSystem(): void {
     if (kind === 'VAR_RESET_ALL') configuration.alterNone()
     else {
       const value = kind === 'VAR_SET_VALUE' ? listText(name, args) : undefined
-      const setting = checkSystemSetting(name, value)
+      const setting = checkSystemSetting(name, value, session.settings)
       if (setting === AGREED_PARAMETER) return agree(session.server.cluster, value)
       const sharding = session.server.cluster?.distribution?.sharding
       if (sharding !== undefined && SHARDING_NAMES.includes(setting))
