@@ -7,6 +7,7 @@ import type pg from 'pg'
 import { type Connect, type Link, REMOTE_COMMAND, type Reply } from '../sql/foreign/remote.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 import { hasRoomFor } from '../sql/types/heap.ts'
+import { cancelRequest } from './pgwire/startup-packet.ts'
 
 type Options = ReadonlyMap<string, string>
 type Result = pg.QueryArrayResult<(string | null)[]>
@@ -18,7 +19,6 @@ interface ParameterStatus {
 
 const ORDERS = ['MDY', 'DMY', 'YMD'] as const
 const INTERVALS = ['postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'] as const
-const CANCEL_REQUEST = 80_877_102
 const CANCEL_MS_MAX = 10_000
 const CHECKED_EVERY_BYTES = 2 ** 16
 /** As of a client's message. */
@@ -152,9 +152,7 @@ class DriverLink implements Link {
     if (!this.#isConnected) this.close()
     if (!this.#isRunning) return
     const { host, port, processID, secretKey } = this.#client as pg.Client & { processID: number; secretKey: number }
-    const request = Buffer.alloc(16)
-    for (const [i, field] of [request.length, CANCEL_REQUEST, processID, secretKey].entries())
-      request.writeInt32BE(field, 4 * i)
+    const request = cancelRequest(processID, secretKey)
     const socket = connect(host.startsWith('/') ? { path: `${host}/.s.PGSQL.${port}` } : { host, port })
     socket.setTimeout(CANCEL_MS_MAX, () => socket.destroy(new Error('no answer to a cancel request')))
     socket

@@ -5,6 +5,7 @@
  *
  * and lets all of them go when the server stops.
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
@@ -27,9 +28,12 @@ import type { Strand } from '../pgwire/strand.ts'
 import { channelsFor, type TlsFiles } from '../pgwire/tls-channel.ts'
 import { Output } from '../pgwire/writer.ts'
 import { pumpIsBuilt } from '../socket-pump.ts'
+import { watchBacklog } from './backlog.ts'
 
 /** Clients between accept and their start-up packet, over max_connections, before new ones are turned away unread. */
 const UNKNOWN_CLIENTS_MAX = 1000
+/** Where descriptors are scarce, so many cancel requests are looked at all the same. */
+const CANCELS_MIN = 4
 /** How long sockets may take to close once everything has been said. */
 const CLOSE_MS = 1000
 const PASSWORD_MESSAGE = 0x70
@@ -144,12 +148,13 @@ class PgListener implements Listener {
 
   listen(address: ListenAddress): Promise<ListenAddress> {
     const idleSeconds = Number.parseInt(this.#database.setting('tcp_keepalives_idle'), 10)
+    const idleMs = Number.isFinite(idleSeconds) ? idleSeconds * 1000 : 0
     const server = createServer(
       {
         noDelay: true,
         allowHalfOpen: true,
         keepAlive: true,
-        keepAliveInitialDelay: Number.isFinite(idleSeconds) ? idleSeconds * 1000 : 0,
+        keepAliveInitialDelay: idleMs,
       },
       (socket) => this.#accept(socket),
     )
@@ -163,6 +168,10 @@ class PgListener implements Listener {
         server.on('error', (error) =>
           this.#log.error({ err: error }, `could not accept a connection: ${error.message}`),
         )
+        if (this.#pump) {
+          const room = () => Math.min(UNKNOWN_CLIENTS_MAX, this.#connectionsMax + CANCELS_MIN - this.#sockets.size)
+          watchBacklog(server, (socket) => this.#accept(socket.setNoDelay().setKeepAlive(true, idleMs)), room)
+        }
         const bound = server.address()
         resolve(typeof bound === 'string' || bound === null ? address : addressOf(bound))
       })

@@ -2,7 +2,7 @@
 {
   'targets': [{
     'target_name': 'pump',
-    'sources': ['pump.cc', 'heap_pages.cc', 'scripts.cc', 'text.cc', 'tls.cc', '../../storage/engine/native/older_glibc.cc'],
+    'sources': ['pump.cc', 'backlog.cc', 'heap_pages.cc', 'scripts.cc', 'text.cc', 'tls.cc', '../../storage/engine/native/older_glibc.cc'],
     'defines': ['NAPI_VERSION=8'],
     'cflags_cc!': ['-std=gnu++20'],
     'cflags_cc': ['-std=c++17', '-O2', '-Wall'],

@@ -30,6 +30,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "backlog.h"
 #include "heap_pages.h"
 #include "lingering.h"
 #include "scripts.h"
@@ -539,6 +540,7 @@ napi_value Init(napi_env env, napi_value exports) {
   napi_set_named_property(env, exports, "open", open);
   napi_create_uint32(env, kControlWords, &words);
   napi_set_named_property(env, exports, "controlWords", words);
+  AddBacklog(env, exports);
   AddTexts(env, exports);
   AddScripts(env, exports);
   AddTls(env, exports);

@@ -29,6 +29,13 @@ const NAME_BYTES_MAX = 63
 
 const fatal = (code: string, message: string) => sqlError(code, message, { severity: 'FATAL' })
 
+/** The whole packet, as a client sends it. */
+export function cancelRequest(pid: number, secret: number): Buffer {
+  const request = Buffer.alloc(16)
+  for (const [at, value] of [request.length, CANCEL_CODE, pid, secret].entries()) request.writeInt32BE(value, 4 * at)
+  return request
+}
+
 /** `from[start, end)` is the body, at least four bytes. Encryption can be asked for once: `encryptable` says whether it still can. */
 export function readStartupPacket(
   from: Buffer,

@@ -20,7 +20,7 @@ import type { Pause } from '../executor/operator.ts'
 import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { clearDeadline, isTimeout, setDeadline } from '../types/deadline.ts'
+import { canceled, clearDeadline, isTimeout, setDeadline } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -29,7 +29,7 @@ import type { TypeContext } from '../types/type.ts'
 import type { Int64, Row, Value } from '../types/value.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
 import type { DdlEvent } from './ddl-event.ts'
-import { canceled, Interrupts, termination } from './interrupts.ts'
+import { Interrupts, termination } from './interrupts.ts'
 import type { Cluster } from './nodes/cluster.ts'
 import { checkCommit, checkSequenceChange, type SequenceChange } from './nodes/commit-gate.ts'
 import { Leftovers } from './nodes/leftovers.ts'
@@ -576,7 +576,7 @@ export abstract class Backend implements ContextHost {
   noticesSent = 0
 
   takeTurn(): void {
-    setDeadline(this.deadline, this.#checkInterrupts)
+    setDeadline(this.deadline, this.#checkInterrupts, this)
     quoteAs(this.settings.quick)
   }
 
@@ -599,7 +599,7 @@ export abstract class Backend implements ContextHost {
   caught(error: SqlError): void {
     if (!isTimeout(error)) return
     this.#interrupts.timeoutCaught()
-    setDeadline(this.deadline, this.#checkInterrupts)
+    setDeadline(this.deadline, this.#checkInterrupts, this)
   }
 
   /** Errors put the transaction in order; the session is idle again when the work is done. */

@@ -5,8 +5,6 @@
 import { isTimeout, timedOut } from '../types/deadline.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 
-export const canceled = (): SqlError => sqlError('57014', 'canceling statement due to user request')
-
 const ENDS = {
   command: { code: '57P01', cause: 'administrator command' },
   idle: { code: '57P05', cause: 'idle-session timeout' },

@@ -174,7 +174,7 @@ export class CopyTextReader {
       return this.#plainLine(bytes, from, rows)
     } catch (error) {
       // What is wrong first, as PostgreSQL looks at it, the long way finds out.
-      if (error instanceof SqlError) return 0
+      if (error instanceof SqlError && error.code !== '57014') return 0
       throw error
     }
   }

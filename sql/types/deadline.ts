@@ -14,20 +14,33 @@
 import { type SqlError, sqlError } from './error.ts'
 import { checkHeap } from './heap.ts'
 
+/** What a client's cancel request names. */
+export interface CancelKey {
+  readonly pid: number
+  readonly secret: number
+}
+
 let deadline = Number.POSITIVE_INFINITY
 let checkInterrupts: () => void = () => {}
+let cancelKey: CancelKey | undefined
+let takeCancel: (key: CancelKey) => boolean = () => false
+let cancelsSeen = 0
+const CANCELS_MS = 100
 let interlude: () => void = () => {}
 let mayServe = false
 /** When the heap was last looked at, or this work first looked up. */
 let heapSeen = 0
 const HEAP_MS = 5
 
+export const canceled = (): SqlError => sqlError('57014', 'canceling statement due to user request')
+
 const TIMED_OUT = 'canceling statement due to statement timeout'
 export const timedOut = (): SqlError => sqlError('57014', TIMED_OUT)
 export const isTimeout = ({ code, message }: SqlError): boolean => code === '57014' && message === TIMED_OUT
 
 /** `at`: by performance.now(), in milliseconds; Infinity: never. `check` throws when the session has been told to stop. */
-export function setDeadline(at: number, check: () => void): void {
+export function setDeadline(at: number, check: () => void, key?: CancelKey): void {
+  cancelKey = key
   deadline = at
   checkInterrupts = check
   heapSeen = 0
@@ -36,18 +49,20 @@ export function setDeadline(at: number, check: () => void): void {
 const NO_CHECK = (): void => {}
 export const clearDeadline = (): void => setDeadline(Number.POSITIVE_INFINITY, NO_CHECK)
 
-/** Throws 57014 once statement_timeout is over, or an interlude has brought a cancel, and 53200 when memory runs out. */
+/** Throws 57014 once statement_timeout is over, or a cancel has come, and 53200 when memory runs out. */
 export function lookUp(): void {
   if (mayServe) {
     const own = deadline
     const check = checkInterrupts
     const seen = heapSeen
+    const key = cancelKey
     mayServe = false
     interlude()
     mayServe = true
     deadline = own
     checkInterrupts = check
     heapSeen = seen
+    cancelKey = key
     check()
   }
   const now = performance.now()
@@ -57,6 +72,9 @@ export function lookUp(): void {
     checkHeap()
   }
   if (now > deadline) throw timedOut()
+  if (cancelKey === undefined || now - cancelsSeen < CANCELS_MS) return
+  cancelsSeen = now
+  if (takeCancel(cancelKey)) throw canceled()
 }
 
 let nodes = 0
@@ -89,4 +107,9 @@ export function withInterludes<T>(work: () => T, allowed = true): T {
 /** `serve` answers what has arrived, if it is time to. It throws nothing. */
 export function setInterlude(serve: () => void): void {
   interlude = serve
+}
+
+/** `take`: whether such a request waits where the event loop has not come by. It answers true once for each. */
+export function setCancelRequests(take: (key: CancelKey) => boolean): void {
+  takeCancel = take
 }

@@ -2,8 +2,12 @@
  * Statements that keep a processor busy end when they are told to, whatever operator they are in, and others are answered
  * meanwhile. None of them would end by itself within a test's time.
  */
+import { once } from 'node:events'
+import { createConnection } from 'node:net'
+import { setTimeout as delay } from 'node:timers/promises'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { cancelRequest } from '../../server/pgwire/startup-packet.ts'
 import type { TestServer } from '../support/server.ts'
 import { isCluster, startTarget } from '../support/target.ts'
 
@@ -104,6 +108,29 @@ describe.each(Object.entries(STATEMENTS))('%s', (name, sql) => {
     await busy.query('set statement_timeout = 50')
     expect(await endOf(sql)).toBe('57014 canceling statement due to statement timeout')
   })
+})
+
+test
+  .skipIf(isCluster)
+  .each([
+    'create table checked (a int check (forever() = a)); insert into checked values (1)',
+    "create domain endless int check (forever() = value); select '{1}'::endless[]",
+    'alter table big add c int default forever()',
+    STATEMENTS['an XPath']!,
+  ])("a driver's cancel request ends what cannot pause, and whoever came meanwhile is let in: %s", async (sql) => {
+  const { processID, secretKey } = busy as pg.Client & { processID: number; secretKey: number }
+  const request = (secret: number) =>
+    once(createConnection(server.port, server.host).resume().end(cancelRequest(processID, secret)), 'close')
+  await busy.query('set statement_timeout = 20000')
+  const ended = endOf(sql)
+  await delay(100)
+  const [wrong, late] = [request(secretKey ^ 1), connect()]
+  expect(await Promise.race([ended, delay(400, 'running')])).toBe('running')
+  await request(secretKey)
+  expect(await ended).toBe('57014 canceling statement due to user request')
+  const [client] = await Promise.all([late, wrong])
+  expect((await client.query('select inet_client_addr() as a')).rows).toEqual([{ a: '127.0.0.1' }])
+  await client.end()
 })
 
 describe('a cancel', () => {
