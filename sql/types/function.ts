@@ -95,8 +95,10 @@ export type FunctionBody =
 export interface StoredBody<Page = unknown> {
   /** Not either way round. */
   readonly isFirstOnly?: boolean
+  /** `run` never answers undefined. Only then may it answer NULL. */
+  readonly alwaysAnswers?: boolean
   stage(bytes: Uint8Array, length: number): Page
-  run(page: Page, start: number, end: number, other: never): number | boolean | undefined
+  run(page: Page, start: number, end: number, other: never): Value | undefined
 }
 
 export const scalar = <A extends Value[]>(

@@ -106,7 +106,7 @@ export class Interval {
 /** A JSON tree with exact numbers; an object's keys in jsonb's order (by length, then bytes), each once. */
 export type JsonNode = null | boolean | string | Numeric | readonly JsonNode[] | ReadonlyMap<string, JsonNode>
 export class Jsonb {
-  /** Undefined only in a StoredJsonb, until it is asked for. */
+  /** Undefined only in one that was read from a row, until it is asked for. */
   protected tree: JsonNode | undefined
   #treeBytes: number | undefined
   constructor(root: JsonNode) {
@@ -126,6 +126,11 @@ export class Jsonb {
   member(key: string): JsonNode | undefined {
     const { root } = this
     return root instanceof Map ? root.get(key) : undefined
+  }
+  /** The same as a value of its own. */
+  field(key: string): Jsonb | undefined {
+    const node = this.member(key)
+    return node === undefined ? undefined : new Jsonb(node)
   }
   /** Undefined: it is no array. */
   get itemCount(): number | undefined {

@@ -46,6 +46,54 @@ test('LIKE and equality on stored texts', async () => {
   )
 })
 
+test('the first rows by a stored text', async () => {
+  const text = fc.string({ unit: fc.constantFrom('a', 'B', 'b', ' ', 'é', 'ü', '\uff21', '😀'), maxLength: 4 })
+  const rows = fc.sample(text, { seed: 4, numRuns: 900 }).map((each, i) => (i % 200 === 7 ? '(null)' : `('${each}')`))
+  await database.ask(
+    `create table names (id serial, name text); insert into names (name) values ${rows}; analyze names`,
+  )
+  for (const order of ['', 'desc', 'nulls first', 'desc nulls last', 'collate "en-x-icu"'])
+    for (const limit of [3, 300, 600]) {
+      const rest = `order by name ${order}, id desc limit ${limit}`
+      const answer = await database.ask(`select id from names ${rest}`)
+      expect(answer).toContain(`SELECT ${limit}`)
+      expect(answer).toBe(await database.ask(`with t as materialized (table names) select id from t ${rest}`))
+    }
+})
+
+test('members of stored documents, large and small, are those of their trees', async () => {
+  const keys = ['a', 'b', '0', 'é', '', 'k'.repeat(130)]
+  const leaf = fc.constantFrom<unknown>(null, true, 7, 1.5, 1e200, 1e-200, 'a', 'long '.repeat(40), Array(130).fill(1))
+  const around = (inner: fc.Arbitrary<unknown>) => fc.dictionary(fc.constantFrom(...keys), inner)
+  const level = (inner: fc.Arbitrary<unknown>) =>
+    fc.oneof(leaf, around(inner), around(inner), fc.array(inner, { maxLength: 2 }))
+  const documents = fc
+    .sample(level(level(level(leaf))), { seed: 3, numRuns: 240 })
+    .map((each) => `'${JSON.stringify(each)}'`)
+  documents.push('null', `'{"a": {"a": 1, "b": "${'x'.repeat(300_000)}"}, "b": 2}'`)
+  await database.ask(`create table documents (id serial primary key, d jsonb, e jsonb);
+    insert into documents (d, e) values ${documents.map((each, i) => `(${each}, ${documents.at(i - 1)})`)}; analyze documents;
+    create table written as select id, d::text, e::text from documents`)
+  for (const [i, p] of keys.entries()) {
+    const q = keys[(2 * i) % keys.length]
+    const looks = [
+      ...[
+        `d -> '${p}'`,
+        `e ->> '${p}'`,
+        `d -> '${p}' -> '${q}' ->> 'a'`,
+        `d #> array['${p}', '${q}', 'b']`,
+        `e #>> '{}'`,
+      ],
+      ...[`d -> '${q}' -> -1`, 'd ->> 0', `d ? '${q}'`, `d ?& array['${p}', 'b']`, `d @> '{"${p}": {}}'`],
+      ...[`d @? '$."${p}"."${q}".a'`, `d @? 'strict $."${q}"."${p}"'`, `d @@ '$."${p}".b > 1'`],
+    ]
+    const sums = looks.map((look) => `sum(id * hashtext((${look})::text)::bigint)`)
+    expect(await database.ask(`select ${sums} from documents`)).toBe(
+      await database.ask(`with t as materialized (select id, d::jsonb, e::jsonb from written) select ${sums} from t`),
+    )
+  }
+})
+
 test('functions that stage a page in different ways share a loop, in any order', async () => {
   const zeros = `'[${Array(64).fill(0)}]'`
   await database.ask(`create extension if not exists vector; create table mixed (t text, words tsvector, v vector(64));

@@ -418,7 +418,7 @@ export class CodeWriter {
     if (site.body.stored.isFirstOnly === true && column !== first) return undefined
     const place = this.#placeOf(column.index)
     if (place === undefined) return undefined
-    const { stage, run } = site.body.stored
+    const { stage, run, alwaysAnswers = false } = site.body.stored
     const value = this.value(other)
     if (value === 'null') return 'null'
     let page = this.#staged.get(stage)
@@ -427,9 +427,11 @@ export class CodeWriter {
       this.page.push(`const ${page} = ${this.bind(stage, 'f')}(b, bytes)`)
     }
     const tests = [place.isNull, this.#notNull.has(value) ? undefined : `${value} === null`].filter((test) => test)
+    const inPlace = `${this.bind(run, 'f')}(${page}, ${place.start}, ${place.end}, ${value})`
+    if (alwaysAnswers) return this.#let(`${tests.join(' || ') || false} ? null : ${inPlace}`)
     const read = this.#column(column.index)
     const call = this.#callSource(site, column === first ? [read, value] : [value, read])
-    const source = `${this.bind(run, 'f')}(${page}, ${place.start}, ${place.end}, ${value}) ?? ${call}`
+    const source = `${inPlace} ?? ${call}`
     return tests.length === 0 ? this.#solid(source) : this.#let(`${tests.join(' || ')} ? null : ${source}`)
   }
 

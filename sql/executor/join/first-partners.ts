@@ -252,7 +252,7 @@ function compilePass({ sort, scan, key }: Search, late: LateColumns | undefined,
     w.lines.push(`const number = ${findSource('values', [w.value(key)])}; if (number < 0) continue`)
     if (scan.filter !== undefined) w.condition(scan.filter, 'continue')
     w.lines.push('const top = tops[number], { bound } = top')
-    const row = writeCandidate(w, sort.keys, read.columns)
+    const row = writeCandidate(w, sort.keys, read.columns, env.catalog)
     w.lines.push(`state.offer(number, ${row})`)
     return { before: 'const { values, tops } = state', after: '' }
   })!

@@ -54,7 +54,7 @@ export function compileScanTop(plan: Extract<Plan, { kind: 'sort' }>, env: Compi
       })
     }
     for (const [at, e] of added.entries()) w.define(input.columns.length + at, w.value(e))
-    const row = writeCandidate(w, plan.keys, plan.input.columns)
+    const row = writeCandidate(w, plan.keys, plan.input.columns, env.catalog)
     w.lines.push(`bound = top.offer(${row})`)
     return { before: before.join(';\n'), after: '' }
   }

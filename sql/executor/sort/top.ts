@@ -1,6 +1,10 @@
 /** The first rows in an order, without sorting all: a heap whose top is the last of them. */
+import type { Catalog } from '../../catalog/catalog.ts'
+import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan, PlanSortKey } from '../../plan/plan.ts'
+import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { CodeWriter } from '../expression/generate.ts'
 import { sampled, unsharedBytes } from '../memory/memory.ts'
@@ -27,7 +31,7 @@ export class Top {
   #offered = 0
   /**
    * No row whose first key lies beyond it is wanted, nor one with this very key when there is no other: what that key, a
-   * number, is compared with. NaN, which no comparison holds with, while every row is.
+   * number or a text, is compared with. NaN, which no comparison holds with, while every row is.
    */
   bound: Value = Number.NaN
 
@@ -93,7 +97,12 @@ export class Top {
 }
 
 /** In a scan's loop, where `top` and its `bound` are in sight: passes over a row that it would not take. Gives the source of the row to offer. */
-export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], columns: Plan['columns']): string {
+export function writeCandidate(
+  w: CodeWriter,
+  keys: readonly PlanSortKey[],
+  columns: Plan['columns'],
+  catalog: Catalog,
+): string {
   // All keys are computed for every row, and once: one may fail, or answer differently the next time.
   const computed = keys.flatMap(({ expression }) => (expression.kind === 'column' ? [] : [w.value(expression)]))
   const [first] = keys
@@ -101,6 +110,11 @@ export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], colu
     const key = first.expression.kind === 'column' ? w.value(first.expression) : computed[0]!
     const beyond = `${key} ${first.descending ? '<' : '>'}${keys.length === 1 ? '=' : ''} bound`
     w.lines.push(`if (${key} !== null && ${beyond}) continue`)
+  }
+  const text = first && isOrderedByBytes(first.expression, catalog) ? w.stored(first.expression) : undefined
+  if (text !== undefined) {
+    const order = `${w.bind(storedOrder)}(b, ${text.start}, ${text.end}, bound)`
+    w.lines.push(`if (!(${text.isNull ?? false}) && ${order} ${first!.descending ? '<' : '>'} 0) continue`)
   }
   const read = columns.map(({ type, typmod }, index): Expression => ({ kind: 'column', index, type, typmod }))
   const isKey = (index: number) => keys.some(({ expression: e }) => e.kind === 'column' && e.index === index)
@@ -110,6 +124,20 @@ export function writeCandidate(w: CodeWriter, keys: readonly PlanSortKey[], colu
     w.lines.push(`if (top.refuses(${bare})) continue`)
   }
   return w.row([...read.map((each) => w.value(each)), ...computed])
+}
+
+const isOrderedByBytes = (e: Expression, catalog: Catalog): boolean =>
+  (e.type === OID.text || e.type === OID.varchar) && hasKeyOrder(catalog, e.type, collationPart(e).collation)
+
+/** Of a stored text and the bound, as far as the bound's leading ASCII characters tell; otherwise 0. */
+function storedOrder(bytes: Buffer, start: number, end: number, bound: Value): number {
+  if (typeof bound !== 'string') return 0
+  for (let i = 0, common = Math.min(bound.length, end - start); i < common; i++) {
+    const code = bound.charCodeAt(i)
+    if (code > 0x7f) return bytes[start + i]! > 0x7f ? 0 : -1
+    if (code !== bytes[start + i]) return bytes[start + i]! - code
+  }
+  return end - start - bound.length
 }
 
 const placed = (a: Offered, b: Offered, order: RowOrder): number =>

@@ -3,6 +3,7 @@
  * text, the jsonb ones nodes of the tree; both are here side by side because they answer alike.
  * https://www.postgresql.org/docs/15/functions-json.html
  */
+
 import { mapMany } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
@@ -33,6 +34,7 @@ import {
   spanField,
   spanText,
 } from './span.ts'
+import { lookingInto } from './stored-value.ts'
 
 const refused = (message: string) => sqlError('22023', message)
 
@@ -54,8 +56,11 @@ function firstStep(value: Jsonb, name: string): JsonNode | undefined {
 /** The node at the end of a path; a NULL in the path leads nowhere. */
 function nodeAt(value: Jsonb, path: readonly (string | null)[]): JsonNode | undefined {
   if (path.includes(null)) return undefined
-  let at = path.length === 0 ? value.root : firstStep(value, path[0]!)
-  for (let i = 1; i < path.length && at !== undefined; i++) at = step(at, path[i]!)
+  if (path.length === 0) return value.root
+  let [inner, i]: [Jsonb | undefined, number] = [value, 0]
+  while (i < path.length - 1 && inner?.isObject === true) inner = inner.field(path[i++]!)
+  let at = inner && firstStep(inner, path[i]!)
+  while (++i < path.length && at !== undefined) at = step(at, path[i]!)
   return at
 }
 
@@ -130,7 +135,7 @@ function stripSpan(text: string, span: Span): string {
 }
 
 function hasKey(value: Jsonb, key: string): boolean {
-  if (value.isObject) return value.member(key) !== undefined
+  if (value.isObject) return value.field(key) !== undefined
   const node = value.root
   return isArray(node) ? node.includes(key) : node === key
 }
@@ -205,12 +210,14 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   json_array_element_text: onSpans(spanElement, spanAsText),
   json_extract_path: onSpans(spanPath, spanText),
   json_extract_path_text: onSpans(spanPath, spanAsText),
-  jsonb_object_field: scalar((value: Jsonb, name: string) => wrap(value.member(name))),
-  jsonb_object_field_text: scalar((value: Jsonb, name: string) => textOf(value.member(name))),
-  jsonb_array_element: scalar((value: Jsonb, index: number) => wrap(elementAt(value, index))),
-  jsonb_array_element_text: scalar((value: Jsonb, index: number) => textOf(elementAt(value, index))),
-  jsonb_extract_path: scalar((value: Jsonb, path: ArrayValue) => wrap(nodeAt(value, path.elements as string[]))),
-  jsonb_extract_path_text: scalar((value: Jsonb, path: ArrayValue) => textOf(nodeAt(value, path.elements as string[]))),
+  jsonb_object_field: lookingInto((value: Jsonb, name: string) => value.field(name) ?? null),
+  jsonb_object_field_text: lookingInto((value: Jsonb, name: string) => textOf(value.member(name))),
+  jsonb_array_element: lookingInto((value: Jsonb, index: number) => wrap(elementAt(value, index))),
+  jsonb_array_element_text: lookingInto((value: Jsonb, index: number) => textOf(elementAt(value, index))),
+  jsonb_extract_path: lookingInto((value: Jsonb, path: ArrayValue) => wrap(nodeAt(value, path.elements as string[]))),
+  jsonb_extract_path_text: lookingInto((value: Jsonb, path: ArrayValue) =>
+    textOf(nodeAt(value, path.elements as string[])),
+  ),
 
   json_array_length: scalar((text: string) => {
     const span = parseOutline(text)
@@ -251,13 +258,13 @@ export const ACCESS_FUNCTIONS: FunctionTable = {
   jsonb_array_elements: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), jsonb)),
   jsonb_array_elements_text: set<[Jsonb]>(() => (value) => mapMany(treeItems(value), nodeAsText)),
 
-  jsonb_contains: scalar((a: Jsonb, b: Jsonb) => contains(a, b)),
+  jsonb_contains: lookingInto((a: Jsonb, b: Jsonb) => contains(a, b)),
   jsonb_contained: scalar((a: Jsonb, b: Jsonb) => contains(b, a)),
-  jsonb_exists: scalar((value: Jsonb, key: string) => hasKey(value, key)),
-  jsonb_exists_any: scalar((value: Jsonb, keys: ArrayValue) =>
+  jsonb_exists: lookingInto((value: Jsonb, key: string) => hasKey(value, key)),
+  jsonb_exists_any: lookingInto((value: Jsonb, keys: ArrayValue) =>
     keys.elements.some((key) => key !== null && hasKey(value, key as string)),
   ),
-  jsonb_exists_all: scalar((value: Jsonb, keys: ArrayValue) =>
+  jsonb_exists_all: lookingInto((value: Jsonb, keys: ArrayValue) =>
     keys.elements.every((key) => key === null || hasKey(value, key as string)),
   ),
   jsonb_concat: scalar(concatenate),

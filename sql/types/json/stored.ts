@@ -101,42 +101,72 @@ export function writeNode(node: JsonNode, to: ByteWriter): void {
   }
 }
 
+const countAt = (from: Buffer, at: number): number =>
+  from[at]! < 128 ? from[at]! : (from[at]! & 127) + 128 * countAt(from, at + 1)
+const countBytes = (count: number): number => (count < 128 ? 1 : 1 + countBytes(count >>> 7))
+
+/** Behind a length and so many bytes. */
+function behindCounted(from: Buffer, at: number): number {
+  if (from[at]! < 128) return at + 1 + from[at]!
+  const length = countAt(from, at)
+  return at + countBytes(length) + length
+}
+
+/** Where the node ends that begins at `at`. */
+export function behindNode(from: Buffer, at: number): number {
+  const tag = from[at]!
+  if (tag === STRING) return behindCounted(from, at + 1)
+  if (tag === INT32) return at + 5
+  if (tag >= ARRAY) return behindContainer(from, at)
+  return tag === DECIMAL ? behindCounted(from, at + 1 + countBytes(countAt(from, at + 1))) : at + 1
+}
+
+function behindContainer(from: Buffer, start: number): number {
+  const hasKeys = from[start] === OBJECT
+  const count = countAt(from, start + 1)
+  let at = start + 1 + countBytes(count)
+  for (let left = count; left > 0; left--) at = behindNode(from, hasKeys ? behindCounted(from, at) : at)
+  return at
+}
+
 export class NodeReader {
-  readonly #from: Buffer
+  readonly from: Buffer
   #at: number
   constructor(from: Buffer, start: number) {
-    this.#from = from
+    this.from = from
     this.#at = start
   }
 
   #count(): number {
-    let n = 0
-    for (let shift = 0; ; shift += 7) {
-      const byte = this.#from[this.#at++]!
-      n |= (byte & 127) << shift
-      if (byte < 128) return n >>> 0
-    }
+    const count = countAt(this.from, this.#at)
+    this.#at += count < 128 ? 1 : countBytes(count)
+    return count
   }
 
   #text(): string {
     const length = this.#count()
     this.#at += length
-    return readShortText(this.#from, this.#at - length, this.#at)
+    return readShortText(this.from, this.#at - length, this.#at)
   }
 
-  /** Of an object. */
-  member(key: Uint8Array, keyBytes: number): JsonNode | undefined {
-    const from = this.#from
+  get at(): number {
+    return this.#at
+  }
+
+  /** Of an object. True: that key's value is next. */
+  seek(key: Uint8Array, keyBytes: number): boolean {
+    const from = this.from
     this.#at++
     for (let left = this.#count(); left > 0; left--) {
       const length = this.#count()
+      const at = this.#at
       let last = keyBytes - 1
-      if (length === keyBytes) while (last >= 0 && from[this.#at + last] === key[last]) last--
-      this.#at += length
-      if (length === keyBytes && last < 0) return this.read()
-      this.#skip()
+      if (length === keyBytes) while (last >= 0 && from[at + last] === key[last]) last--
+      const isFound = length === keyBytes && last < 0
+      this.#at = isFound ? at + length : behindNode(from, at + length)
+      if (isFound) return true
     }
-    return undefined
+    return false
   }
 
   /** Of an array; its first item is next. */
@@ -148,32 +178,13 @@ export class NodeReader {
   item(index: number): JsonNode | undefined {
     const count = this.itemCount()
     if (index < -count || index >= count) return undefined
-    for (let left = index < 0 ? count + index : index; left > 0; left--) this.#skip()
+    for (let left = index < 0 ? count + index : index; left > 0; left--) this.#at = behindNode(this.from, this.#at)
     return this.read()
-  }
-
-  #skip(): void {
-    const tag = this.#from[this.#at++]!
-    if (tag === INT32) this.#at += 4
-    else if (tag >= ARRAY) {
-      for (let left = this.#count(); left > 0; left--) {
-        if (tag === OBJECT) this.#skipCounted()
-        this.#skip()
-      }
-    } else if (tag >= STRING) {
-      if (tag === DECIMAL) this.#count()
-      this.#skipCounted()
-    }
-  }
-
-  #skipCounted(): void {
-    const length = this.#count()
-    this.#at += length
   }
 
   /** What `printNode` gives for the next node. */
   print(to: ResettableByteWriter): void {
-    const tag = this.#from[this.#at]!
+    const tag = this.from[this.#at]!
     if (tag !== STRING && tag < ARRAY) {
       const node = this.read()
       if (!(node instanceof Numeric && printShortNumeric(node, to))) to.text(printNode(node))
@@ -198,7 +209,7 @@ export class NodeReader {
 
   #printText(to: ResettableByteWriter): void {
     const length = this.#count()
-    const from = this.#from
+    const from = this.from
     const start = this.#at
     this.#at += length
     const at = to.reserve(length + 2)
@@ -215,7 +226,7 @@ export class NodeReader {
   }
 
   read(): JsonNode {
-    switch (this.#from[this.#at++]) {
+    switch (this.from[this.#at++]) {
       case NULL:
         return null
       case FALSE:
@@ -226,13 +237,13 @@ export class NodeReader {
         return this.#text()
       case INT32:
         this.#at += 4
-        return integerNode(this.#from.readInt32BE(this.#at - 4))
+        return integerNode(this.from.readInt32BE(this.#at - 4))
       case DECIMAL: {
         const scale = this.#count()
         const length = this.#count()
         this.#at += length
-        if (length <= NUMBER_BYTES_MAX) return new Numeric(this.#from.readIntBE(this.#at - length, length), scale)
-        const hex = this.#from.toString('hex', this.#at - length, this.#at)
+        if (length <= NUMBER_BYTES_MAX) return new Numeric(this.from.readIntBE(this.#at - length, length), scale)
+        const hex = this.from.toString('hex', this.#at - length, this.#at)
         return new Numeric(BigInt.asIntN(length * 8, BigInt(`0x${hex}`)), scale)
       }
       case ARRAY: {

@@ -121,9 +121,16 @@ function evaluate(node: PathNode, scope: Scope, take: Take): boolean {
       const first = steps[0]
       // A stored document gives one member without making its tree. Objects are numbered by their place in that.
       if (head.kind === 'root' && first?.kind === 'key' && scope.ids === undefined) {
-        const member = scope.document.member(first.name)
-        if (member !== undefined) return follow(steps, 1, member, scope, take)
-        if (scope.forgiving && scope.document.isObject) return false
+        let [inner, name, taken] = [scope.document, first.name, 1]
+        for (let next = steps[taken]; next?.kind === 'key'; next = steps[++taken]) {
+          const field = inner.field(name)
+          if (field?.isObject !== true) break
+          inner = field
+          name = next.name
+        }
+        const member = inner.member(name)
+        if (member !== undefined) return follow(steps, taken, member, scope, take)
+        if (scope.forgiving && inner.isObject) return false
       }
       return evaluate(head, scope, (item) => follow(steps, 0, item, scope, take))
     }

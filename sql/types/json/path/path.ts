@@ -2,6 +2,7 @@
  * The type jsonpath and the functions that run one. In memory a path is its printed form; its tree is kept beside it for
  * as long as it is used. https://www.postgresql.org/docs/15/functions-json.html#FUNCTIONS-SQLJSON-PATH
  */
+
 import { LRUCache } from 'lru-cache'
 import { oid } from '../../../../storage/keys/brand.ts'
 import { sqlError } from '../../error.ts'
@@ -11,6 +12,7 @@ import { receiveText } from '../../text/encodings.ts'
 import type { Type, TypeContext } from '../../type.ts'
 import type { Jsonb, JsonNode, Value } from '../../value.ts'
 import { isObject, jsonb } from '../node.ts'
+import { lookingInto } from '../stored-value.ts'
 import { isSuppressed, runPath, type Variables, yieldsAny } from './execute.ts'
 import { parsePath } from './parse.ts'
 import { type JsonPath, printPath } from './syntax.ts'
@@ -149,6 +151,6 @@ export const PATH_FUNCTIONS: FunctionTable = {
   ),
   jsonb_path_query: query(false),
   jsonb_path_query_tz: query(true),
-  jsonb_path_exists_opr: scalar((target: Jsonb, path: string) => exists(target, path, NO_VARIABLES, true)),
-  jsonb_path_match_opr: scalar((target: Jsonb, path: string) => match(target, path, NO_VARIABLES, true)),
+  jsonb_path_exists_opr: lookingInto((target: Jsonb, path: string) => exists(target, path, NO_VARIABLES, true)),
+  jsonb_path_match_opr: lookingInto((target: Jsonb, path: string) => match(target, path, NO_VARIABLES, true)),
 }
