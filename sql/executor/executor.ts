@@ -35,6 +35,7 @@ import { compileSample } from './scan/sample.ts'
 import { compileVirtualScan } from './scan/virtual-scan.ts'
 import { compileSetOp } from './set-op.ts'
 import { compileFilter, compileProject, compileResult, compileTransitionScan, compileValues } from './simple.ts'
+import { compileSmall, isSmall } from './small/small.ts'
 import { compileGroupTop } from './sort/group-top.ts'
 import { compileSort } from './sort/sort.ts'
 import { compileCteScan, compileMaterialize, compileRecursiveUnion, compileWith } from './with.ts'
@@ -58,6 +59,7 @@ export function chooseMode(plan: Plan, repeated: boolean): CompileEnv['mode'] {
 
 export function compilePlan(plan: Plan, env: CompileEnv): Operator {
   if (env.isObserved === undefined) return compilePlan(plan, { ...env, isObserved: observesItself(plan, env.catalog) })
+  if (isSmall(plan, env)) return compileSmall(plan, env, (usual) => compilePlan(plan, usual))
   return watched(plan, isWorthKeeping(plan, env) ? compileKept(plan, env, compileNode) : compileNode(plan, env))
 }
 

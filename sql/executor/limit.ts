@@ -7,7 +7,7 @@ import type { Int64, Row } from '../types/value.ts'
 import type { CompileEnv, ExpressionEnv } from './env.ts'
 import { compileRow, compileValue } from './expression/compile.ts'
 import { type Execution, type Operator, Pause, type RowBatch, type Steps } from './operator.ts'
-import { rowOrder, sortColumns } from './sort/order.ts'
+import { type RowOrder, rowOrder, sortColumns } from './sort/order.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 
@@ -107,16 +107,7 @@ function tieKeys(keys: NonNullable<Of<'limit'>['ties']>, env: CompileEnv) {
 
 export function compileUnique(plan: Of<'unique'>, env: CompileEnv): Operator {
   const input = env.compilePlan(plan.input, env)
-  const order = rowOrder(
-    env.catalog,
-    plan.by.map((column) => ({
-      column,
-      type: plan.input.columns[column]!.type,
-      descending: false,
-      nullsFirst: false,
-      ...collationOfColumn(plan.input.columns[column]!),
-    })),
-  )
+  const order = uniqueOrder(plan, env)
   return {
     *run(x) {
       let before: Row | undefined
@@ -138,3 +129,15 @@ export function compileUnique(plan: Of<'unique'>, env: CompileEnv): Operator {
     },
   }
 }
+
+export const uniqueOrder = (plan: Of<'unique'>, env: ExpressionEnv): RowOrder =>
+  rowOrder(
+    env.catalog,
+    plan.by.map((column) => ({
+      column,
+      type: plan.input.columns[column]!.type,
+      descending: false,
+      nullsFirst: false,
+      ...collationOfColumn(plan.input.columns[column]!),
+    })),
+  )

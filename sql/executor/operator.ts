@@ -57,7 +57,15 @@ export interface Operator {
   open?(execution: Execution): Cursor
   /** The same run without its first rows, where these need not be made. Not under EXPLAIN ANALYZE, which counts them. */
   readonly behind?: ((execution: Execution, skipped: number) => Steps) | undefined
+  /** The same runs by plain calls, where the rows are few (small/small.ts). Not under EXPLAIN ANALYZE either. */
+  readonly chain?: RowChain | undefined
 }
+
+/**
+ * Bound once an execution. Each call of the result is one run, which gives `take` its rows until that answers false.
+ * False: this run is the operator's, and `take` has had nothing.
+ */
+export type RowChain = (execution: Execution, take: (row: MutableRow) => boolean) => () => boolean
 
 /** It has to be closed, also at its end and after an error. */
 export interface Cursor {

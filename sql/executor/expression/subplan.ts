@@ -10,9 +10,8 @@ import type { SubqueryLink } from '../../plan/expression.ts'
 import type { Plan, SubplanExpression } from '../../plan/plan.ts'
 import { Calls } from '../../types/calls.ts'
 import { lookUp, withInterludes } from '../../types/deadline.ts'
-import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { ArrayValue, type Row, type Value } from '../../types/value.ts'
+import type { Row, Value } from '../../types/value.ts'
 import { isVolatilePlan, mayBeEndless } from '../effects.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
@@ -24,6 +23,7 @@ import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroun
 import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
 import { nullMatches } from './null-matches.ts'
+import { ANSWERS, type Answer, quantifiedAnswer } from './subplan-answers.ts'
 
 type Quantified = Extract<SubqueryLink, { kind: 'any' | 'all' }>
 
@@ -170,10 +170,13 @@ export function closeSubplans(x: Execution): void {
 /**
  * Gives an answer within one evaluation, or, where the evaluation can be repeated, throws SLICE_OVER when it has to wait or the
  * slice ends, and goes on from there the next time. Where it cannot be repeated a wait has the whole statement run again.
+ * `atOnce` is asked first.
  */
-function asked<T>(x: Execution, start: () => Asking<T>): () => T {
+function asked<T>(x: Execution, start: () => Asking<T>, atOnce?: () => T | undefined): () => T {
   let asking: Asking<T> | undefined
   return () => {
+    const answer = asking === undefined ? atOnce?.() : undefined
+    if (answer !== undefined) return answer
     const isRepeatable = x.mayPause
     // Calls that must answer are not recorded, and would be made twice.
     const mayPause = isRepeatable && x.context.mustAnswer !== true
@@ -239,10 +242,10 @@ export function bindSubplan(site: SubplanSite, x: Execution): (left: Row) => Val
 function bindLink(site: SubplanSite, x: Execution): (left: Row) => Value {
   const { link, params } = site.expression
   if (link.kind === 'any' || link.kind === 'all') return bindQuantified(site, site.quantified!, x)
-  const answer = { exists, scalar, array }[link.kind]
   // An array of int2vectors holds them as elements; of other arrays as one more dimension.
   const nested = site.expression.type === site.expression.plan.columns[0]?.type
-  const run = asked(x, () => answer(site.operator(), x, nested))
+  const answer = ANSWERS[link.kind](nested)
+  const run = asked(x, () => answering(site.operator(), x, answer), chained(site, x, answer))
   if (params.length === 0) return keepWhile(site, x, run)
   return site.expression.isRemembered ? remembered(site, x, run) : run
 }
@@ -316,55 +319,24 @@ function keepWhile<T>(site: SubplanSite, x: Execution, make: () => T, watched = 
   }
 }
 
-function* exists(operator: Operator, x: Execution): Asking<Value> {
+function* answering(operator: Operator, x: Execution, answer: Answer): Asking<Value> {
+  answer.begin()
   for (const step of operator.run(x)) {
     if (step instanceof Pause) yield step
-    else if (step.length > 0) return true
+    else if (!step.every(answer.take)) break
   }
-  return false
+  return answer.end()
 }
 
-function* scalar(operator: Operator, x: Execution): Asking<Value> {
-  let found: Value | undefined
-  for (const step of operator.run(x)) {
-    if (step instanceof Pause) {
-      yield step
-      continue
-    }
-    for (const row of step) {
-      if (found !== undefined) throw sqlError('21000', 'more than one row returned by a subquery used as an expression')
-      found = row[0]!
-    }
+/** The answer of a small plan, without its operators; undefined where they are needed. */
+function chained(site: SubplanSite, x: Execution, answer: Answer): (() => Value | undefined) | undefined {
+  if (site.expression.params.length === 0 || x.instruments !== undefined) return undefined
+  const run = site.operator().chain?.(x, answer.take)
+  if (run === undefined) return undefined
+  return () => {
+    answer.begin()
+    return run() ? answer.end() : undefined
   }
-  return found ?? null
-}
-
-/** ARRAY(SELECT …): arrays become one more dimension. */
-function* array(operator: Operator, x: Execution, nested: boolean): Asking<Value> {
-  const elements: Value[] = []
-  for (const step of operator.run(x)) {
-    if (step instanceof Pause) yield step
-    else for (const row of step) elements.push(row[0]!)
-  }
-  if (!nested || !elements.some((element) => element instanceof ArrayValue)) return ArrayValue.of(elements)
-  const parts = elements.map((element) => {
-    if (element === null) throw sqlError('22004', 'cannot accumulate null arrays')
-    return element as ArrayValue
-  })
-  const [first] = parts
-  if (first!.dimensions.length === 0) throw sqlError('2202E', 'cannot accumulate empty arrays')
-  for (const part of parts) {
-    if (
-      part.dimensions.length !== first!.dimensions.length ||
-      part.dimensions.some((length, i) => length !== first!.dimensions[i])
-    )
-      throw sqlError('2202E', 'cannot accumulate arrays of different dimensionality')
-  }
-  return new ArrayValue(
-    parts.flatMap((part) => part.elements),
-    [parts.length, ...first!.dimensions],
-    [1, ...first!.lower],
-  )
 }
 
 /** The rows of an uncorrelated subquery, those without NULL found by hash. */
@@ -399,20 +371,14 @@ function bindQuantified(site: SubplanSite, q: QuantifiedSite, x: Execution): (le
   if (site.expression.params.length > 0) {
     let left: Row = []
     const rows = whileAlike(site, x)
-    const run = asked(x, function* (): Asking<Value> {
-      let unknown = false
-      const of = left
-      for (const step of rows().run(x)) {
-        if (step instanceof Pause) {
-          yield step
-          continue
-        }
-        const result = scan(of, step)
-        if (result === !q.all) return result
-        if (result === null) unknown = true
-      }
-      return unknown ? null : q.all
-    })
+    const answer = quantifiedAnswer(q.all, () => left, test)
+    const atOnce = chained(site, x, answer)
+    let operator: Operator
+    const run = asked(
+      x,
+      () => answering(operator, x, answer),
+      () => ((operator = rows()).chain === undefined ? undefined : atOnce?.()),
+    )
     return (given) => {
       left = given
       return run()

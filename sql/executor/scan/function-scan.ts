@@ -1,17 +1,13 @@
 /** Functions that return sets: in FROM (several side by side, WITH ORDINALITY, composites spread over columns) and in the target list. */
 
-import { typedLike } from '../../plan/collation.ts'
-import type { Call, Expression } from '../../plan/expression.ts'
+import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
-import { rewrite, some } from '../../plan/walk.ts'
+import { some } from '../../plan/walk.ts'
 import { withInterludes } from '../../types/deadline.ts'
-import type { CallContext } from '../../types/function.ts'
-import { OID } from '../../types/oids.ts'
-import { RecordValue, type Row, type Value } from '../../types/value.ts'
+import type { Row, Value } from '../../types/value.ts'
 import { goesRowByRow } from '../effects.ts'
 import type { CompileEnv, ExpressionEnv } from '../env.ts'
-import { compileRow, compileValue } from '../expression/compile.ts'
-import { type CallSite, callInfo, isBuiltIn, notImplemented, siteOfCall } from '../expression/functions.ts'
+import { compileRow } from '../expression/compile.ts'
 import { isFull } from '../memory/memory.ts'
 import {
   BATCH_ROWS,
@@ -23,45 +19,20 @@ import {
   SLICE_OVER,
   type Steps,
 } from '../operator.ts'
-import { newStretch, Pace, paced, repeatable, stopOf } from '../pace.ts'
+import { newStretch, Pace, paced, stopOf } from '../pace.ts'
 import { compileProject } from '../simple.ts'
+import {
+  type Columns,
+  type CompiledSet,
+  callsUsers,
+  compileSet,
+  compileSingle,
+  isSet,
+  setLevels,
+  spread,
+} from './sets.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
-type Columns = Of<'function-scan'>['calls'][number]['columns']
-
-const isSet = (e: Expression): e is Call => e.kind === 'call' && e.setReturning
-
-/** The sets a call gives, row by row of its input. A strict one with a NULL argument gives none. */
-function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): (x: Execution) => (row: Row) => Iterator<Value> {
-  const site = siteOfCall(env.catalog, e)
-  const args = compileRow(e.args, env)
-  // In FROM, the arguments' functions may wait, and run DDL.
-  const mayWait = columns !== undefined && e.args.some(callsUsers)
-  return (x) => {
-    const values = args.bind(x)
-    let body: ((...args: Value[]) => Iterable<Value>) | undefined
-    const open = (given: readonly Value[]): Iterable<Value> => {
-      if (site.strict && given.includes(null)) return NONE
-      const run = (body ??= bindSet(site, x.context, columns))
-      // Many sets are made whole at once.
-      return withInterludes(() => run(...given), isBuiltIn(e.function))
-    }
-    if (!mayWait) return (row) => open(withInterludes(() => values(row)))[Symbol.iterator]()
-    return (row) => afterArguments(x, values, row, open)
-  }
-}
-function* afterArguments(
-  x: Execution,
-  values: (row: Row) => MutableRow,
-  row: Row,
-  open: (given: Row) => Iterable<Value>,
-): Generator<Value, void, undefined> {
-  let given: MutableRow | undefined
-  while ((given = repeatable(x, values, row)) === undefined) yield stopOf(x) as unknown as Value
-  yield* open(given)
-}
-const callsUsers = (e: Expression): boolean => some(e, (each) => each.kind === 'call' && !isBuiltIn(each.function))
-const NONE: readonly Value[] = []
 
 /** A user's function that is left in the middle of its set lets go of its tables. */
 function close(sets: readonly Iterator<Value>[]): void {
@@ -71,32 +42,17 @@ function close(sets: readonly Iterator<Value>[]): void {
 /** A set that statements give (a user's function) hands up what they wait for among its values. */
 const isPause = (value: unknown): value is Pause => value instanceof Pause
 
-function bindSet(
-  site: CallSite,
-  context: CallContext,
-  columns: Columns | undefined,
-): (...args: Value[]) => Iterable<Value> {
-  const { body } = site
-  if (body?.kind !== 'set') throw notImplemented(site.signature)
-  const info = callInfo(site, context)
-  return body.bind(columns === undefined ? info : Object.assign(info, { columns })) as unknown as (
-    ...args: Value[]
-  ) => Iterable<Value>
-}
-
 export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv): Operator {
   // Arguments are evaluated once a run.
   const once = { ...env, mode: 'once' as const }
-  const sources = plan.calls.map(({ call, columns, composite }) => ({
-    width: columns.length,
-    composite,
-    open: isSet(call) ? compileSet(call, once, columns) : single(call, once, columns),
-  }))
+  const sources = plan.calls.map(({ call, columns }) =>
+    isSet(call) ? compileSet(call, once, columns) : single(call, once, columns),
+  )
   // A user's function reads the store while it answers.
   const mayServe = plan.calls.every(({ call }) => !isSet(call) || !callsUsers(call))
   return {
     *run(x) {
-      const open = sources.map(({ open }) => open(x)([]))
+      const open = sources.map((source) => source(x)([])[Symbol.iterator]())
       const ended = sources.map(() => false)
       let left = sources.length
       let ordinal = 0
@@ -107,7 +63,6 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
       const gather = (): Pause | undefined => {
         while (!isFull(out, BATCH_ROWS)) {
           for (; i < sources.length; i++) {
-            const { width, composite } = sources[i]!
             let value: Value = null
             if (!ended[i]) {
               const next = open[i]!.next()
@@ -117,9 +72,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
                 left--
               } else value = next.value
             }
-            if (composite)
-              for (let c = 0; c < width; c++) row.push(value instanceof RecordValue ? (value.values[c] ?? null) : null)
-            else row.push(value)
+            spread(plan.calls[i]!, value, row)
           }
           if (left === 0) return undefined
           if (plan.ordinality) row.push(++ordinal)
@@ -147,27 +100,12 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
   }
 }
 
-/** A call that returns no set is a set of one; one that gives a record is told its column definition list. */
-function single(e: Expression, env: ExpressionEnv, columns: Columns): (x: Execution) => (row: Row) => Iterator<Value> {
-  if (e.kind === 'call' && e.type === OID.record) {
-    const site = siteOfCall(env.catalog, e)
-    const { body } = site
-    if (body?.kind === 'bound') {
-      const args = compileRow(e.args, env)
-      return (x) => {
-        const values = args.bind(x)
-        const call = body.bind({ columns, ...callInfo(site, x.context) }) as unknown as (...args: Value[]) => Value
-        return (row) => {
-          const given = values(row)
-          return one(x, () => (site.strict && given.includes(null) ? null : call(...given)))
-        }
-      }
-    }
-  }
-  const value = compileValue(e, env)
+/** A call that returns no set is a set of one. */
+function single(e: Expression, env: ExpressionEnv, columns: Columns): CompiledSet {
+  const compiled = compileSingle(e, env, columns)
   return (x) => {
-    const of = value.bind(x)
-    return (row) => one(x, () => of(row))
+    const of = compiled(x)
+    return (row) => one(x, of(row))
   }
 }
 
@@ -185,32 +123,12 @@ function* one(x: Execution, evaluate: () => Value): Generator<Value, void, undef
   yield value
 }
 
-/**
- * One output row a position of the longest set, NULL where a shorter one has ended; none when all are empty. Sets inside
- * the arguments of sets are a level of their own, done before: each level appends its sets' values to the row, and the
- * targets are at last computed over the widened row.
- */
+/** One output row a position of the longest set, NULL where a shorter one has ended; none when all are empty. */
 export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Operator {
   // Constants may have ruled its sets out.
   if (!plan.targets.some((target) => some(target, isSet))) return compileProject({ ...plan, kind: 'project' }, env)
   const input = env.compilePlan(plan.input, env)
-  const levels: ((x: Execution) => (row: Row) => Iterator<Value>)[][] = []
-  let { targets } = plan
-  let width = plan.input.columns.length
-  while (targets.some((target) => some(target, isSet))) {
-    const level: ((x: Execution) => (row: Row) => Iterator<Value>)[] = []
-    targets = targets.map((target) =>
-      rewrite(target, (e) => {
-        // Bottom up: a call whose arguments hold no set any more (those of this level are columns beyond the width).
-        if (!isSet(e) || e.args.some((arg) => some(arg, (n) => isSet(n) || (n.kind === 'column' && n.index >= width))))
-          return e
-        level.push(compileSet(e, env))
-        return { kind: 'column', index: width + level.length - 1, ...typedLike(e) }
-      }),
-    )
-    levels.push(level)
-    width += level.length
-  }
+  const { levels, targets } = setLevels(plan, env)
   const project = compileRow(targets, env)
   const batchRows = plan.targets.some((target) => goesRowByRow(target, env)) ? 1 : BATCH_ROWS
   return {
@@ -235,7 +153,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
 
 interface Expansion {
   readonly x: Execution
-  readonly levels: readonly (readonly ((row: Row) => Iterator<Value>)[])[]
+  readonly levels: readonly (readonly ((row: Row) => Iterable<Value>)[])[]
   readonly final: (row: Row) => MutableRow
   readonly pace: Pace
   readonly batchRows: number
@@ -245,7 +163,7 @@ interface Expansion {
 function* expand(run: Expansion, row: Row, depth: number): Steps {
   const { x, levels, final, pace, batchRows } = run
   if (pace.over()) yield SLICE_OVER
-  const sets = levels[depth]!.map((open) => open(row))
+  const sets = levels[depth]!.map((open) => open(row)[Symbol.iterator]())
   const ended = sets.map(() => false)
   try {
     for (;;) {
