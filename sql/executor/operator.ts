@@ -63,7 +63,7 @@ export interface Operator {
 
 /**
  * Bound once an execution. Each call of the result is one run, which gives `take` its rows until that answers false.
- * False: this run is the operator's, and `take` has had nothing.
+ * False: this run is the operator's, and what `take` has had does not count.
  */
 export type RowChain = (execution: Execution, take: (row: MutableRow) => boolean) => () => boolean
 

@@ -6,7 +6,7 @@
  *         → the row again → the subquery goes on where it stopped → value
  */
 import type { Retry } from '../types/calls.ts'
-import { withInterludes } from '../types/deadline.ts'
+import { isOrderToStop, withInterludes } from '../types/deadline.ts'
 import type { Row } from '../types/value.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, SLICE_OVER, type Step, type Steps } from './operator.ts'
 
@@ -78,6 +78,7 @@ export function paced(x: Execution, pace: Pace, count: number, stretch: Stretch,
       return false
     }
     stretch.calls?.clear()
+    if (isOrderToStop(error)) throw error
     stretch.failed = { error }
   } finally {
     x.mayPause = before

@@ -49,3 +49,11 @@ export function mapInputs(plan: Plan, f: (input: Plan) => Plan): Plan {
     ? { ...node, ctes: node.ctes.map((cte) => ({ ...cte, plan: made.get(cte.plan)! })) }
     : node
 }
+
+/** A nested loop that only fills slots for its inner side has one row of nothing outside. */
+export const onlyFillsSlots = ({ outer, params, on }: Extract<Plan, { kind: 'nested-loop' }>): boolean =>
+  outer.kind === 'result' &&
+  outer.targets.length === 0 &&
+  outer.filter === undefined &&
+  params.length > 0 &&
+  on === undefined

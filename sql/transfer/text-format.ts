@@ -12,7 +12,7 @@ import { isAscii as isAllAscii } from 'node:buffer'
 import { lastView } from '../access/row.ts'
 import type { RowBatch } from '../executor/operator.ts'
 import { createByteWriter, type ResettableByteWriter } from '../types/bytes.ts'
-import { lookUp } from '../types/deadline.ts'
+import { isOrderToStop, lookUp } from '../types/deadline.ts'
 import { SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { printerOf, printInteger } from '../types/printers.ts'
@@ -174,7 +174,7 @@ export class CopyTextReader {
       return this.#plainLine(bytes, from, rows)
     } catch (error) {
       // What is wrong first, as PostgreSQL looks at it, the long way finds out.
-      if (error instanceof SqlError && error.code !== '57014') return 0
+      if (error instanceof SqlError && !isOrderToStop(error)) return 0
       throw error
     }
   }

@@ -11,7 +11,7 @@
  * An interlude runs other sessions' statements on top of the present one's stack. So there are none by themselves: only work
  * that holds nothing that is shared (a page of rows, the engine's last answer) is run `withInterludes`.
  */
-import { type SqlError, sqlError } from './error.ts'
+import { SqlError, sqlError } from './error.ts'
 import { checkHeap } from './heap.ts'
 
 /** What a client's cancel request names. */
@@ -33,6 +33,9 @@ let heapSeen = 0
 const HEAP_MS = 5
 
 export const canceled = (): SqlError => sqlError('57014', 'canceling statement due to user request')
+
+/** A cancel, a timeout or a termination. It may be heard only once, so it is never put off or passed over. */
+export const isOrderToStop = (error: unknown): boolean => error instanceof SqlError && error.code.startsWith('57')
 
 const TIMED_OUT = 'canceling statement due to statement timeout'
 export const timedOut = (): SqlError => sqlError('57014', TIMED_OUT)

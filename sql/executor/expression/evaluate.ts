@@ -11,7 +11,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
 import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
-import { passNode } from '../../types/deadline.ts'
+import { isOrderToStop, passNode } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
 import type { CallContext } from '../../types/function.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
@@ -361,8 +361,7 @@ function constantValue(
   try {
     return evaluate(e, row, x, { catalog, mode: 'once', compilePlan: NEVER })
   } catch (error) {
-    // Class 57 is an order to stop, which is heard only once.
-    if (error instanceof SqlError && !error.code.startsWith('57')) return error
+    if (error instanceof SqlError && !isOrderToStop(error)) return error
     throw error
   }
 }

@@ -437,26 +437,31 @@ function* readUntil(
 /** The subquery's steps, each after its rows were added to `kept`. */
 function* gathering(site: SubplanSite, kept: Kept, x: Execution): Steps {
   const { rows, withNull, rest } = kept
-  const table = (kept.table = site.quantified!.table?.())
+  kept.table = site.quantified!.table?.()
   rows.length = withNull.length = 0
   const width = site.quantified!.compare.length
-  // Single values are in the table, and one NULL says as much as many.
-  const isOnlyHashed = table !== undefined && width === 1
   unfinished(x).add(rest!)
   try {
     for (const step of site.operator().run(x)) {
-      for (const full of step instanceof Pause ? [] : step) {
-        const row = full.length > width ? full.slice(0, width) : full
-        if (!isOnlyHashed || rows.length === 0) rows.push(row)
-        if (!row.includes(null)) table?.add(row)
-        else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
-      }
+      if (!(step instanceof Pause)) keepRows(kept, step, width)
       yield step
     }
     kept.isWhole = true
   } finally {
     unfinished(x).delete(rest!)
     kept.rest = undefined
+  }
+}
+
+/** Outside the generator, which V8 would take longer to compile than these rows take. */
+function keepRows({ rows, withNull, table }: Kept, batch: readonly Row[], width: number): void {
+  // Single values are in the table, and one NULL says as much as many.
+  const isOnlyHashed = table !== undefined && width === 1
+  for (let i = 0; i < batch.length; i++) {
+    const row = batch[i]!.length > width ? batch[i]!.slice(0, width) : batch[i]!
+    if (!isOnlyHashed || rows.length === 0) rows.push(row)
+    if (width === 1 ? row[0] !== null : !row.includes(null)) table?.add(row)
+    else if (!isOnlyHashed || withNull.length === 0) withNull.push(row)
   }
 }
 

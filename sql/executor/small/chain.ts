@@ -3,8 +3,10 @@
  *
  *     unnest(tags) ── row ──► filter ── row ──► limit ── row ──► take
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { onlyFillsSlots } from '../../plan/inputs.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
 import { passNode } from '../../types/deadline.ts'
@@ -24,6 +26,8 @@ type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 const SET_MAX = 200
 /** Each row of VALUES gets code of its own. */
 const VALUES_MAX = 16
+/** Rows that take longer are left to the operators too. */
+const RUN_MS_MAX = 2
 const NO_ROW: Row = []
 
 /** Whether it has a shape that `compileChain` knows. */
@@ -36,6 +40,8 @@ export function isChain(plan: Plan): boolean {
       return plan.rows.length <= VALUES_MAX
     case 'project-set':
       return plan.input.kind === 'result' && plan.targets.some(hasSet) && !plan.targets.some(hasSetOfSets)
+    case 'nested-loop':
+      return onlyFillsSlots(plan) && plan.join === 'inner' && isChain(plan.inner)
     case 'filter':
       return plan.isOnce !== true && !isNever(plan.predicate) && isChain(plan.input)
     case 'project':
@@ -67,6 +73,7 @@ export function compileChain(plan: Plan, env: CompileEnv): RowChain {
   if (plan.kind === 'result') return listed([plan.targets], plan.filter, env)
   if (plan.kind === 'values') return listed(plan.rows, undefined, env)
   if (plan.kind === 'function-scan') return scanned(plan, env)
+  if (plan.kind === 'nested-loop') return withSlots(plan, env)
   invariant('input' in plan, 'a chain begins with values or a function')
   const input = compileChain(plan.input, env)
   switch (plan.kind) {
@@ -88,14 +95,38 @@ export function compileChain(plan: Plan, env: CompileEnv): RowChain {
   }
 }
 
+/** Gives `take` so many rows, as far as it wants them. False: they are too slow. */
+function feed(count: number, rowAt: (at: number) => MutableRow, take: (row: MutableRow) => boolean): boolean {
+  const began = count > 1 ? performance.now() : 0
+  for (let at = 0; at < count; at++) {
+    if (at % 4 === 1 && performance.now() - began > RUN_MS_MAX) return false
+    passNode()
+    if (!take(rowAt(at))) break
+  }
+  return true
+}
+
 function listed(rows: Of<'values'>['rows'], filter: Expression | undefined, env: CompileEnv): RowChain {
   const compiled = rows.map((cells) => compileRow(cells, env))
   const predicate = compilePredicate(filter, env)
   return (x, take) => {
     const [holds, makers] = [predicate.bind(x), compiled.map((cells) => cells.bind(x))]
+    return () => !holds(NO_ROW) || feed(makers.length, (at) => makers[at]!(NO_ROW), take)
+  }
+}
+
+function withSlots({ params, inner }: Of<'nested-loop'>, env: CompileEnv): RowChain {
+  const compiled = compileRow(
+    params.map(({ expression }) => expression),
+    env,
+  )
+  const input = compileChain(inner, env)
+  return (x, take) => {
+    const [valuesNow, run] = [compiled.bind(x), input(x, take)]
     return () => {
-      if (holds(NO_ROW)) for (const make of makers) if (!take(make(NO_ROW))) break
-      return true
+      const values = valuesNow(NO_ROW)
+      for (let i = 0; i < params.length; i++) x.outer[params[i]!.slot] = values[i]!
+      return run()
     }
   }
 }
@@ -141,12 +172,7 @@ function scanned({ calls, ordinality }: Of<'function-scan'>, env: CompileEnv): R
     const opens = compiled.map((open) => open(x))
     return () => {
       const sets = valuesOf(opens, NO_ROW)
-      if (sets === undefined) return false
-      for (let at = 0, count = longest(sets); at < count; at++) {
-        passNode()
-        if (!take(isBare ? [sets[0]![at]!] : rowAt(sets, at))) break
-      }
-      return true
+      return sets !== undefined && feed(longest(sets), (at) => (isBare ? [sets[0]![at]!] : rowAt(sets, at)), take)
     }
   }
 }
@@ -159,13 +185,7 @@ function expanded(plan: Of<'project-set'>, input: RowChain, env: CompileEnv): Ro
     let isWhole = true
     const run = input(x, (row) => {
       const sets = valuesOf(opens, row)
-      if (sets === undefined) return (isWhole = false)
-      for (let at = 0, count = longest(sets); at < count; at++) {
-        passNode()
-        const wide = row.slice()
-        for (const set of sets) wide.push(set[at] ?? null)
-        if (!take(wide)) break
-      }
+      isWhole = sets !== undefined && feed(longest(sets), (at) => beside(row, sets, at), take)
       return false
     })
     return () => {
@@ -174,6 +194,12 @@ function expanded(plan: Of<'project-set'>, input: RowChain, env: CompileEnv): Ro
     }
   }
   return projected(targets, widened, env)
+}
+
+function beside(row: Row, sets: readonly (readonly Value[])[], at: number): MutableRow {
+  const wide = row.slice()
+  for (const set of sets) wide.push(set[at] ?? null)
+  return wide
 }
 
 function filtered(plan: Of<'filter'>, input: RowChain, env: CompileEnv): RowChain {
@@ -218,8 +244,7 @@ function sorted(plan: Of<'sort'>, input: RowChain, env: CompileEnv): RowChain {
       if (skip + count > 0 && !run()) return false
       extend(rows)
       cut(rows.sort(order), keys.width)
-      for (let at = 0; at < Math.min(rows.length, skip + count); at++) if (!take(rows[at]!)) break
-      return true
+      return feed(Math.min(rows.length, skip + count), (at) => rows[at]!, take)
     }
   }
 }
@@ -253,9 +278,7 @@ function distinct(plan: Of<'aggregate'>, input: RowChain, env: CompileEnv): RowC
     return () => {
       seen = keyTable(env.catalog, columns)
       rows = []
-      if (!run()) return false
-      for (const row of rows) if (!take(row)) break
-      return true
+      return run() && feed(rows.length, (at) => rows[at]!, take)
     }
   }
 }

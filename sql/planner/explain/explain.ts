@@ -19,6 +19,7 @@ import { direction, functionName, printExpression } from '../../catalog/print/de
 import { printQuery } from '../../catalog/print/deparse-query.ts'
 import { Printer } from '../../catalog/print/printer.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { onlyFillsSlots } from '../../plan/inputs.ts'
 import type { Plan, PlannedStatement, PlanSortKey, SubplanExpression } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
 import { mapChildren } from '../../plan/walk.ts'
@@ -350,15 +351,7 @@ class Builder {
       plan.kind === 'nested-loop'
         ? `Nested Loop${words === '' ? '' : `${words} Join`}`
         : `${type.slice(0, -5)}${words} Join`
-    // A nested loop that only fills slots for its inner side has one row of nothing outside.
-    if (
-      plan.kind === 'nested-loop' &&
-      plan.outer.kind === 'result' &&
-      plan.outer.targets.length === 0 &&
-      plan.outer.filter === undefined &&
-      plan.params.length > 0 &&
-      plan.on === undefined
-    ) {
+    if (plan.kind === 'nested-loop' && onlyFillsSlots(plan)) {
       const none = newNode(plan.outer, 'Result')
       const print = this.#printing([], slots, none, level)
       const built = this.#build(

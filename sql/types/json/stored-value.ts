@@ -19,6 +19,8 @@ const SEARCHES_MAX = 6
 
 /** A shorter member's tree costs no more than its copy and a search in that. */
 const FIELD_BYTES_MIN = 96
+/** Each step along a path copies what lies below it: after so many, that becomes a tree. */
+const COPIES_MAX = 2
 
 /** The bytes of the one that was looked into last, and of the last key. */
 const opened = createByteWriter()
@@ -29,6 +31,7 @@ const printed = createByteWriter()
 
 abstract class EncodedJsonb extends Jsonb {
   #searches = 0
+  #copies = 0
   #itemCount: number | undefined
   /** The last search: several paths often lead through one large member. */
   #key: string | undefined
@@ -47,6 +50,10 @@ abstract class EncodedJsonb extends Jsonb {
     return (this.tree ??= this.open().read())
   }
 
+  override get weight(): number {
+    return super.weight + this.byteLength + (this.#found?.weight ?? 0)
+  }
+
   override get isObject(): boolean {
     return this.tag === OBJECT
   }
@@ -56,7 +63,7 @@ abstract class EncodedJsonb extends Jsonb {
   }
 
   override field(key: string): Jsonb | undefined {
-    return this.tree === undefined ? this.#search(key, true) : super.field(key)
+    return this.tree === undefined ? this.#search(key, this.#copies < COPIES_MAX) : super.field(key)
   }
 
   #search(key: string, mayStayEncoded: boolean): Jsonb | undefined {
@@ -73,6 +80,7 @@ abstract class EncodedJsonb extends Jsonb {
     const isContainer = from[at]! >= ARRAY
     const end = isContainer && mayStayEncoded ? behindNode(from, at) : at
     const found = end - at < FIELD_BYTES_MIN ? new Jsonb(reader.read()) : readJsonb(from, at, end)
+    if (found instanceof EncodedJsonb) found.#copies = this.#copies + 1
     // A sort holds all its documents, and would hold these members too.
     if (isContainer && isHeapTight()) return found
     this.#key = key
@@ -155,10 +163,6 @@ export class StoredJsonb extends EncodedJsonb {
       openedOf = this
     }
     return new NodeReader(opened.buffer, 0)
-  }
-
-  override get weight(): number {
-    return super.weight + this.bytes.length
   }
 
   print(): string {

@@ -11,6 +11,7 @@ begin
   return answer;
 end $$;
 select of_all('select row_to_json(r) from (select id, a) r');
+select of_all('select json_agg(r) from (select x, id from unnest(a) x order by 1) r');
 select of_all('select id where id % 3 = 0');
 select of_all('select max(v) from (values (id % 9), (a[1]), (a[2])) s (v)');
 select of_all('select row(count(*), count(x), sum(x) filter (where x > 3), avg(x), count(distinct x)) from unnest(a) x');
@@ -33,6 +34,12 @@ select of_all('row(x, n)', 'left join lateral unnest(a) with ordinality u (x, n)
 select of_all('n', ', jsonb_to_record(d) r (n int)');
 select of_all('g in (select unnest(a))', ', generate_series(1, 8 + id % 2) g');
 select of_all('x + y', ', unnest(a[1:4]) x, lateral (select max(z) y from unnest(a) z where z < x) s');
+-- Slow rows are given up half way.
+select array(select left(md5(repeat('x', 900000 + x)), 4) from unnest(a) x) from t where id = 6;
+-- A function behind a domain is called once for each value.
+create sequence calls;
+create domain counted int check (nextval('calls') > 0);
+select of_all('select count(*) from unnest(a::counted[])'), currval('calls');
 -- What is not asked for does not fail.
 select of_all('exists (select from unnest(array[id, 0]) x where 1000 / x > 0)');
 select of_all('select 1000 / x from unnest(array[id, 0]) x limit 1');
