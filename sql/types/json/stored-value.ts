@@ -75,14 +75,17 @@ abstract class EncodedJsonb extends Jsonb {
       sought.text((soughtKey = key))
     }
     const reader = this.open()
-    if (!reader.seek(sought.buffer, sought.length)) return undefined
+    if (!reader.seek(sought.buffer, sought.length)) return this.#remember(key, undefined)
     const { from, at } = reader
     const isContainer = from[at]! >= ARRAY
     const end = isContainer && mayStayEncoded ? behindNode(from, at) : at
     const found = end - at < FIELD_BYTES_MIN ? new Jsonb(reader.read()) : readJsonb(from, at, end)
     if (found instanceof EncodedJsonb) found.#copies = this.#copies + 1
     // A sort holds all its documents, and would hold these members too.
-    if (isContainer && isHeapTight()) return found
+    return isContainer && isHeapTight() ? found : this.#remember(key, found)
+  }
+
+  #remember(key: string, found: Jsonb | undefined): Jsonb | undefined {
     this.#key = key
     this.#found = found
     return found
