@@ -6,11 +6,13 @@
  * A door that nobody asked for lets in nobody new: it listens only on the loopback addresses where psql is let in already, and
  * takes the next free port. One that was given a port listens wherever the server does.
  */
+
 import { once } from 'node:events'
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net'
 import { hostname } from 'node:os'
 import { TLSSocket } from 'node:tls'
 import type { Database } from '../../sql/session/session.ts'
+import { RESUME_WORK } from '../../sql/session/settings/cluster.ts'
 import type { Steering } from '../cluster/shapes/steering.ts'
 import { type Config, hostsOf, isLoopback } from '../config/config.ts'
 import { onWhatThereIs } from '../listening/addresses.ts'
@@ -95,7 +97,7 @@ export async function openDoors(options: DoorOptions): Promise<readonly string[]
     // Those that a migration brings are its source's until it has ended.
     const arriving = having('alopex_migration', 'progress').map(({ database }) => database)
     const places = having('alopex', 'sagas').filter(({ database }) => !arriving.includes(database))
-    if (places.length > 0) await (await house()).sagas.resume(places)
+    if (places.length > 0 && options.database.setting(RESUME_WORK) === 'on') await (await house()).sagas.resume(places)
   }
   setInterval(() => {
     resumeSagas().catch((error: unknown) => log.error({ err: error }, 'could not look for unfinished sagas'))

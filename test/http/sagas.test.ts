@@ -166,6 +166,19 @@ test('from SQL, to a target that wants a token', async () => {
   expect(await sql(first, 'select from alopex.saga_steps where token is not null')).toEqual([])
 })
 
+test('a copy can be told to leave unfinished sagas alone', async () => {
+  const alter = (how: string) => sql(second, `alter system ${how}`).then(() => sql(second, 'select pg_reload_conf()'))
+  await alter('set alopex.resume_work = false')
+  await sql(
+    second,
+    `select alopex_enable('sagas'); select alopex.saga_start('${JSON.stringify([step(urlOf(first))])}')`,
+  )
+  await sql(second, 'select pg_sleep(2.5)')
+  expect(await sql(second, 'select state from alopex.sagas')).toEqual([['pending']])
+  await alter('reset alopex.resume_work')
+  await expect.poll(() => sql(second, 'select state from alopex.sagas')).toEqual([['committed']])
+})
+
 test('what is no saga is refused, and so is whoever may not run one', async () => {
   const good = step(urlOf(second))
   const bad = [

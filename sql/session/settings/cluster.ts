@@ -14,6 +14,9 @@ export const MOVED_TO = 'alopex.moved_to'
 /** It lets nobody in, and its new server does not have everything yet. */
 export const MOVING = 'moving'
 
+/** Off in a restored copy, whose sagas and subscriptions are still its original's. */
+export const RESUME_WORK = 'alopex.resume_work'
+
 export const KV_SHARDS = 'alopex.kv_shards'
 /** Each is a range, and a cluster has room for few. */
 export const KV_SHARDS_MAX = 64
@@ -100,6 +103,9 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   ownParameter(SHARDING.rangeWrites, 'integer', '2500', 'Sets the writes a second above which a range is split.', {
     min: 10,
     max: 2147483647,
+    context: 'sighup',
+  }),
+  ownParameter(RESUME_WORK, 'bool', 'on', 'Runs the subscriptions and unfinished sagas that the store holds.', {
     context: 'sighup',
   }),
   ownParameter('alopex.read_from', 'enum', 'nearest', 'Sets which node answers queries.', {
