@@ -61,6 +61,22 @@ test("a copy of a running member's folder ends, and the member goes on", { timeo
   ])
 })
 
+test('a node that needs a copy waits for the primary, and keeps its store', { timeout: LIMIT_MS }, async () => {
+  const { start, first, second } = await two()
+  await first.kill()
+  await until(() => ask(second, 'select alopex_promote(true)').then(() => true))
+  await ask(await primaryOf([second]), 'insert into t values (1)')
+  await second.stop()
+  // Its cluster port is the old one, but not its port for clients, where copies are fetched.
+  const moved = start('second')
+  const started = first.start()
+  await until(async () => first.said.includes('this node waits, and tries again'))
+  await (await moved).kill()
+  expect(readdirSync(first.folder).filter((name) => name.startsWith(ASIDE))).toEqual([])
+  await Promise.all([second.start(), started])
+  await untilAnswer(first, 'table t', [[1]])
+})
+
 test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {
   const { first, second } = await two('-c', 'alopex.cluster_timeout=10min')
   await first.kill()

@@ -23,14 +23,17 @@ import type { Roster } from '../members/roster.ts'
 import type { NodeOptions, NodeState } from '../options.ts'
 import { FAREWELL_MS, type Serving } from '../serving.ts'
 import { whileClaimed } from './claim.ts'
-import { copyAnew, isPrimary } from './copy.ts'
+import { copyAnew, isPrimary, isUnfinished } from './copy.ts'
 import { reportLost, unreported } from './lost.ts'
 import { ASIDE } from './pieces.ts'
 import { beginBehind, syncStore } from './stored-log.ts'
 
 const AFTER_TURNING_BACK =
   'Put the newest one back; or take the node out (alopex-cli replication remove), and let it join with an empty folder'
-const COPY_TRIES = 30
+/** Then a node whose store is untouched opens it again: the next primary may need its vote. */
+const COPY_TRIES = 3
+/** The log tells of one in so many tries. */
+const TOLD_TRIES = 30
 /** With less room, a node whose disk was full would fail again at once. */
 const ROOM_BYTES = 16 << 20
 
@@ -49,6 +52,8 @@ export class Recovery {
   reported: Promise<void> = Promise.resolve()
   readonly #options: NodeOptions
   readonly #parts: RecoveryParts
+  /** The latest that this node has heard of. A store of an earlier history must not lead or vote again. */
+  #promotion = 0
 
   constructor(options: NodeOptions, parts: RecoveryParts) {
     this.#options = options
@@ -132,6 +137,7 @@ export class Recovery {
   metPromotion(promotion: number, from: NodeId): void {
     const { state, roster } = this.#parts
     if (state.identity.isWitness !== true) {
+      this.#promotion = Math.max(this.#promotion, promotion)
       this.setAside(from)
       return
     }
@@ -190,22 +196,25 @@ export class Recovery {
     // Commits that are under way are not to be answered any more.
     roster.closeGroups()
     this.#orExit('could not copy the primary: start this node again', async () => {
+      let isCopied = false
       await whileClaimed(folder, async () => {
         await serving.close()
         roster.closeGroups()
         await state.courier?.close()
         state.courier = undefined
         await state.engine.close()
-        await this.#copyFrom(primary, asideIn)
+        isCopied = await this.#copyFrom(primary, asideIn)
         if (!state.isClosing) state.engine = openEngine()
       })
       // The next start goes on from what the folder has.
       if (state.isClosing) return
       await openGroup()
       state.isCopying = false
-      await roster.group.readBarrier().catch((error: unknown) => {
+      if (!isCopied) return log.warn('this node waits for a primary to copy from: its store is as it was')
+      await roster.group.readBarrier().catch((error: Error) => {
         // Else the log does not reach back to this copy, or another history has begun: the next copy has its turn.
-        if (!state.isCopying && !state.isClosing) throw error
+        if (!state.isCopying && !state.isClosing)
+          log.warn(`no primary can be reached: answering with the new copy as it is (${error.message})`)
       })
     })
     void serving.reopen().then(() => this.tellLost())
@@ -227,19 +236,23 @@ export class Recovery {
     void serving.reopen()
   }
 
-  /** It may be opening its database in a new role, or be replaced meanwhile. */
-  async #copyFrom(first: Contact, asideIn: string | undefined): Promise<void> {
-    const { folder } = this.#options
-    for (let tries = 1, primary = first; !this.#parts.state.isClosing; tries++) {
+  /** It may be opening its database in a new role, or be replaced meanwhile. False: there is no new copy. */
+  async #copyFrom(first: Contact, asideIn: string | undefined): Promise<boolean> {
+    const { folder, log } = this.#options
+    const { state, roster, secret } = this.#parts
+    for (let tries = 1, primary = first; !state.isClosing; tries++) {
       try {
-        await copyAnew(addressOf(primary.address), folder, this.#parts.secret, primary.host !== undefined, asideIn)
-        return
+        await copyAnew(addressOf(primary.address), folder, secret, primary.host !== undefined, asideIn)
+        return true
       } catch (error) {
-        if (!(error instanceof ConfigError) || tries === COPY_TRIES) throw error
+        if (!(error instanceof ConfigError)) throw error
+        if (tries % TOLD_TRIES === 1) log.warn(`${error.message}; this node waits, and tries again`)
+        if (tries >= COPY_TRIES && !isUnfinished(folder) && this.#promotion <= roster.agreement.promotion) break
         await sleep(LOOK_MS)
         primary = (await this.#findPrimary()) ?? primary
       }
     }
+    return false
   }
 
   /** Without the group, which is closed. */
