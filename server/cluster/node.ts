@@ -129,8 +129,7 @@ export class Node implements Cluster {
         if (this.#group !== undefined) this.#connect()
       },
       doubled: (by) => {
-        this.#recovery.doubled(by)
-        mesh.setPeers(new Map())
+        if (this.#recovery.doubled(by)) mesh.setPeers(new Map())
       },
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
@@ -167,7 +166,8 @@ export class Node implements Cluster {
     this.#serving = serving
     this.confirm = serving.confirm
     const openGroup = (): Promise<void> => this.#openGroup()
-    this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup })
+    const reaches = (node: NodeId): boolean => mesh.reaches(node)
+    this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup, reaches })
     // The coordinator is one of the holders.
     const send: Mesh['send'] = (to, message) =>
       to === roster.self ? queueMicrotask(() => this.#post.receive(message as Received, to)) : mesh.send(to, message)

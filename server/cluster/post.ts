@@ -4,7 +4,7 @@
  *
  *     heartbeat            how long commits wait for that replica, what the primary knows of each node, all cards
  *     its answer           the oldest snapshot there, that node's card
- *     every message        whose history it belongs to
+ *     every message        whose history it belongs to; to an only voter, how much of its log is applied here
  */
 import type { GroupMessage } from '../../replication/log/group.ts'
 import type { RangeMessage } from '../../replication/ranges/ranges.ts'
@@ -88,6 +88,8 @@ export class Post {
       recovery.metPromotion(promotion, from)
       return
     }
+    if (promotion === promotions.current && message.appliedOfYours !== undefined)
+      recovery.checkAgainst(message.appliedOfYours, from)
     for (const [node, card] of message.cards ?? []) roster.cards.set(node, card)
     if (message.cards !== undefined) state.courier?.look()
     const forGroup = promotions.receive(message, from)
@@ -109,7 +111,15 @@ export class Post {
       reports: roster.reports,
     }
     const cards = (message.kind === 'heartbeat' || message.kind === 'heartbeat-answer') && this.#cardsFor(message.to)
-    mesh.send(message.to, { ...message, ...readers, ...standing, ...cards, promotion: promotions.current })
+    const appliedOfYours = roster.appliedOf(message.to)
+    mesh.send(message.to, {
+      ...message,
+      ...readers,
+      ...standing,
+      ...cards,
+      promotion: promotions.current,
+      appliedOfYours,
+    })
   }
 
   look(): void {

@@ -56,6 +56,7 @@ export class Membership {
   /** Who was asked to take over since this node became the primary, the latest last. */
   #asked: readonly NodeId[] = []
 
+  #lookedAt = 0
   #handovers = 0
   #toldInStep: string | undefined
 
@@ -81,12 +82,22 @@ export class Membership {
   }
 
   look(): void {
+    this.#discountPause()
     const { returning, ...reunited } = this.#roster.agreement
     // One change is taken at a time. Peers that are back together can take over before the first commit.
     if (returning !== undefined) this.#lookForVoters()
     this.#lookForLaggards()
     if (returning === undefined) this.#lookForVoters()
     else if (this.#roster.unreturned.length === 0) this.#propose(ofAgreement(), agreementBytes(reunited))
+  }
+
+  /** Time in which this node stood still does not count against its replicas: it would commit alone before it hears who has replaced it. */
+  #discountPause(): void {
+    const now = performance.now()
+    const pausedMs = now - this.#lookedAt - 2 * LOOK_MS
+    this.#lookedAt = now
+    if (pausedMs > 0)
+      for (const [node, { match, at }] of this.#movedOn) this.#movedOn.set(node, { match, at: at + pausedMs })
   }
 
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */

@@ -30,6 +30,8 @@ export interface Standing {
 /** With each message goes whose history it belongs to; with the answer to a heartbeat, the oldest snapshot there (readers.ts). */
 export type NodeMessage = {
   readonly promotion?: number
+  /** To an only voter: how much of its log the sender has applied. Earlier releases do not say. */
+  readonly appliedOfYours?: number | undefined
   readonly oldest?: Timestamp
   readonly isRead?: boolean
   readonly standing?: Standing
@@ -75,7 +77,11 @@ export class Promotions {
     const { promotion = 0 } = message
     this.#heard.add(from)
     if (promotion < this.current || message.kind === 'promotion?')
-      this.#mesh.send(from, { kind: 'promotion', promotion: this.current })
+      this.#mesh.send(from, {
+        kind: 'promotion',
+        promotion: this.current,
+        appliedOfYours: this.#roster.appliedOf(from),
+      })
     if (promotion < this.current) return undefined
     this.#agreeing.add(from)
     if (from === this.#roster.group.leader) this.#standing = message.standing ?? this.#standing

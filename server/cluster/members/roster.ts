@@ -174,6 +174,12 @@ export class Roster {
     const { voters, outgoing } = this.group.members
     return voters.size === 1 && voters.has(this.self) && outgoing.size === 0
   }
+  /** If that node is the only voter: the last agreed entry that is applied here. */
+  appliedOf(node: NodeId): number | undefined {
+    const { members, applied, commit } = this.group
+    const isOnlyVoter = members.voters.size === 1 && members.voters.has(node) && members.outgoing.size === 0
+    return isOnlyVoter ? Math.min(applied, commit) : undefined
+  }
   /** This node could lead without anybody's vote, and does not yet. */
   get isAlone(): boolean {
     return this.isOnlyVoter && this.group.role !== 'leader'

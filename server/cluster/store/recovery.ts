@@ -43,6 +43,8 @@ export interface RecoveryParts {
   readonly serving: Serving
   readonly secret: Buffer
   openGroup(): Promise<void>
+  /** That node accepts what this one sends. */
+  reaches(node: NodeId): boolean
 }
 
 export class Recovery {
@@ -72,12 +74,9 @@ export class Recovery {
 
   /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */
   failed(error: Error): void {
-    const { log, folder } = this.#options
+    const { log } = this.#options
     const { roster, serving } = this.#parts
-    if (error instanceof LogTurnedBack) {
-      log.fatal(`${folder} is an older copy of this node's folder: ${error.message}. ${AFTER_TURNING_BACK}`)
-      process.exit(1)
-    }
+    if (error instanceof LogTurnedBack) this.#turnedBack(error.message, AFTER_TURNING_BACK)
     const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
     this.failure = error
     roster.stepAside()
@@ -108,14 +107,37 @@ export class Recovery {
 
   // ── Another history ────────────────────────────────────────────────────────────────────────────────────────────
 
-  /** It must not wait for the other to go: it lacks what that one has confirmed. A program is not ended, and reads what the folder has. */
-  doubled(by: NodeId): void {
+  /**
+   * It must not wait for the other to go: it lacks what that one has confirmed. A program is not ended, and reads what the folder has.
+   * False: it stays, since the primary has chosen it. The other nodes may disagree, and both would go.
+   */
+  doubled(by: NodeId): boolean {
     const { log, folder, isProgram } = this.#options
     const { state, roster } = this.#parts
+    const { leader } = roster.group
+    if (leader !== undefined && leader !== by && this.#parts.reaches(leader)) return false
     log.fatal(
-      `${folder} is a copy of the folder of "${state.identity.name}", which "${roster.nameOf(by)}" sees running. A new node joins with an empty folder`,
+      `${folder} is a copy of the folder of "${state.identity.name}", or a copy has taken its place: "${roster.nameOf(by)}" sees that node running elsewhere. Keep that one, and do not start this folder again. A new node joins with an empty folder`,
     )
     if (!isProgram) process.exit(1)
+    return true
+  }
+
+  /** An only voter has every entry that a replica has applied. No election would find out that it does not. */
+  checkAgainst(applied: number, by: NodeId): void {
+    const { roster } = this.#parts
+    const { group } = roster
+    if (group.isClosed || !roster.isOnlyVoter || applied <= group.last.index) return
+    this.#turnedBack(
+      `"${roster.nameOf(by)}" has entry ${applied} of a log that ends at ${group.last.index}`,
+      'Put the newest one back; or promote that node (alopex-cli replication promote --force)',
+    )
+  }
+
+  #turnedBack(proof: string, advice: string): never {
+    const { log, folder } = this.#options
+    log.fatal(`${folder} is an older copy of this node's folder: ${proof}. ${advice}`)
+    process.exit(1)
   }
 
   /** By force: this node's log is the one that counts. */
