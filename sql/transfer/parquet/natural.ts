@@ -69,7 +69,7 @@ export function naturalOf(column: SchemaTree): {
   readonly leaves: readonly SchemaElement[]
 } {
   const { element, children } = column
-  if (children.length === 0) {
+  if (children.length === 0 && element.type !== undefined) {
     const natural = leafOf(element)
     return {
       natural: element.repetition_type === 'REPEATED' ? { ...natural, isList: true } : natural,
@@ -109,7 +109,7 @@ function half(raw: Uint8Array): Value {
 }
 
 /** Files of before 2017 say it in other words. */
-function logicalOf({
+export function logicalOf({
   converted_type: converted,
   logical_type: logical,
   precision,

@@ -9,16 +9,12 @@ import { join } from 'node:path'
 import {
   type AsyncBuffer,
   type ColumnChunk,
-  type Compressors,
   type FileMetaData,
   parquetMetadataAsync,
-  parquetScan,
   parquetSchema,
   type SchemaElement,
-  type SchemaTree,
 } from 'hyparquet'
 import { getSchemaPath } from 'hyparquet/src/schema.js'
-import { compressors, decompressLz4Raw } from 'hyparquet-compressors'
 import type { MutableRow } from '../../executor/operator.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { jsonWriter } from '../../types/json/convert.ts'
@@ -30,17 +26,12 @@ import { ArrayValue, type Value } from '../../types/value.ts'
 import { allowedNames } from '../column-names.ts'
 import { withLine } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
+import { columnValues, pathsToLeaves } from './columns.ts'
+import { checkFooter } from './footer.ts'
 import { isUnsigned32 } from './forms.ts'
 import { type Natural, naturalOf } from './natural.ts'
-import { PARSERS } from './nested.ts'
 
 const BATCH_ROWS = 1024
-
-const COMPRESSORS: Compressors = {
-  ...compressors,
-  // It fails on an empty page, such as the dictionary of a column of NULLs.
-  LZ4_RAW: (input, length) => (length === 0 ? new Uint8Array() : decompressLz4Raw(input, length)),
-}
 
 export interface ParquetFile {
   readonly buffer: AsyncBuffer
@@ -48,8 +39,9 @@ export interface ParquetFile {
   close(): Promise<void>
 }
 
-const damaged = (error: unknown): SqlError =>
-  sqlError('22P04', `could not read the Parquet file: ${(error as Error).message}`)
+/** The message may quote damaged names, and no error's text can hold a zero. */
+const damaged = (error: unknown, where = ''): SqlError =>
+  sqlError('22P04', `could not read the Parquet file: ${where}${(error as Error).message}`.replaceAll('\0', '?'))
 
 /** Errors of the file system come as they are. */
 export async function openParquet(path: string): Promise<ParquetFile> {
@@ -63,6 +55,7 @@ async function opened(handle: FileHandle): Promise<ParquetFile> {
     const buffer = {
       byteLength: size,
       async slice(start: number, end = size): Promise<ArrayBuffer> {
+        if (!(start >= 0 && start <= end && end <= size)) throw new Error('it ends too early')
         const bytes = new Uint8Array(end - start)
         const { bytesRead } = await handle.read(bytes, 0, bytes.length, start)
         if (bytesRead < bytes.length) throw new Error('it ends too early')
@@ -70,13 +63,21 @@ async function opened(handle: FileHandle): Promise<ParquetFile> {
       },
     }
     if (size < 12) throw damaged(new Error('it is too short'))
-    const metadata = await parquetMetadataAsync(buffer, { geoparquet: false }).catch((error: unknown) => {
-      throw damaged(error)
-    })
-    return { buffer, metadata, close }
+    return { buffer, metadata: await footerOf(buffer), close }
   } catch (error) {
     await close()
     throw error
+  }
+}
+
+async function footerOf(buffer: AsyncBuffer): Promise<FileMetaData> {
+  try {
+    const metadata = await parquetMetadataAsync(buffer, { geoparquet: false })
+    checkFooter(metadata)
+    return metadata
+  } catch (error) {
+    // So hyparquet stumbles over a field that is not there.
+    throw damaged(error instanceof TypeError ? new Error('it is not valid') : error, 'footer: ')
   }
 }
 
@@ -120,26 +121,22 @@ export async function* parquetRows(
   const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
   const read = sources.map((source) => naturalOf(source).natural)
   const takes = columns.map((column, i) => taking(read[i]!, column, context))
-  const scan = await parquetScan({
-    file: buffer,
-    metadata: withRawLeaves(metadata, new Set(sources.flatMap((source) => naturalOf(source).leaves))),
-    columns: sources.map(({ element }) => element.name),
-    compressors: COMPRESSORS,
-    utf8: false,
-    parsers: PARSERS,
-    geoparquet: false,
-  })
-  if ((scan.ranges.at(-1)?.rowEnd ?? 0) < metadata.num_rows) throw damaged(new Error('rows are missing'))
-  for (const { rowStart, rowEnd } of scan.ranges) {
+  const plain = withRawLeaves(metadata, new Set(sources.flatMap((source) => naturalOf(source).leaves)))
+  const plainTree = parquetSchema(plain)
+  const paths = pathsToLeaves(plainTree)
+  let rowEnd = 0
+  for (const group of plain.row_groups.filter(({ num_rows: count }) => count > 0)) {
+    const rowStart = rowEnd
+    rowEnd += Number(group.num_rows)
     const data: ArrayLike<unknown>[] = []
-    for (const { element } of sources)
+    for (const { name } of columns) {
+      const column = plainTree.children[names.indexOf(name)]!
       data.push(
-        await scan.readColumn({ column: element.name, rowStart, rowEnd }).catch((error: unknown) => {
-          throw damaged(error)
+        await columnValues(buffer, group, paths, column, metadata.created_by).catch((error: unknown) => {
+          throw damaged(error, `column "${name}", rows ${rowStart + 1} to ${rowEnd}: `)
         }),
       )
-    const lacking = sources.find((source, i) => !isWhole(data[i]!, rowEnd - rowStart, source))
-    if (lacking !== undefined) throw damaged(new Error(`values of column "${lacking.element.name}" are missing`))
+    }
     for (let from = rowStart; from < rowEnd; from += BATCH_ROWS) {
       const rows: MutableRow[] = Array.from({ length: Math.min(BATCH_ROWS, rowEnd - from) }, () => [])
       takes.forEach((take, i) => {
@@ -157,13 +154,6 @@ export async function* parquetRows(
     }
   }
 }
-
-/** hyparquet leaves undefined what a damaged page lacks. Only in a nested column can that mean NULL. */
-const isWhole = (values: ArrayLike<unknown>, rows: number, { children, element }: SchemaTree): boolean =>
-  values.length === rows &&
-  (children.length > 0 ||
-    element.repetition_type === 'REPEATED' ||
-    !(Array.isArray(values) && values.includes(undefined)))
 
 /** Long names are cut as SQL cuts them, unless two would become one. */
 function shortened(names: readonly string[]): readonly string[] {

@@ -14,6 +14,7 @@ import { distinctNames } from '../column-names.ts'
 import type { CopyWriter } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
 import { arrowSchema } from './arrow.ts'
+import { addChecksums } from './checksums.ts'
 import { elementsOf, type Form, formOf, type Leaf, Unfit } from './forms.ts'
 
 /** Rows that are written together: readers take them at once, and nothing else runs here while they are encoded. */
@@ -69,6 +70,7 @@ export function parquetWriter(
       ...(holds(data[i], -0) && { encoding: 'PLAIN' as const }),
     }))
     void file.write({ columnData, rowGroupSize: GROUP_ROWS })
+    if (columns.length > 0) addChecksums(file, bytes)
     data = columns.map(() => [])
     rows = 0
     size = 0

@@ -1,0 +1,82 @@
+/**
+ * One column's values in one group of rows. Each leaf of the column has a chunk of pages in the file, which is read, checked
+ * (pages.ts) and decoded; the leaves of a nested column are then put together.
+ */
+import { gunzipSync } from 'node:zlib'
+import type { AsyncBuffer, CompressionCodec, Compressors, DecodedArray, RowGroup, SchemaTree } from 'hyparquet'
+import { assembleNested } from 'hyparquet/src/assemble.js'
+import { readColumn } from 'hyparquet/src/column.js'
+import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
+import { readVarInt } from 'hyparquet/src/thrift.js'
+import { flatten } from 'hyparquet/src/utils.js'
+import { compressors } from 'hyparquet-compressors'
+import { PARSERS } from './nested.ts'
+import { checkNullCount, checkPages, readerOf } from './pages.ts'
+
+const parsers = { ...DEFAULT_PARSERS, ...PARSERS }
+
+const COMPRESSORS: Compressors = {
+  ...compressors,
+  // Node's tests the checksum that gzip has.
+  GZIP: (input, length) => new Uint8Array(gunzipSync(input, { maxOutputLength: length })),
+  // It would fill a page up with what it has unpacked before.
+  SNAPPY(input, length) {
+    if (readVarInt(readerOf(input)) !== length) throw new Error('a page does not have the length that it states')
+    return compressors.SNAPPY!(input, length)
+  },
+}
+
+/** From `tree` down to each of its leaves, in the order of their chunks. */
+export const pathsToLeaves = (tree: SchemaTree): SchemaTree[][] =>
+  tree.element.type !== undefined && tree.children.length === 0
+    ? [[tree]]
+    : tree.children.flatMap(pathsToLeaves).map((path) => [tree, ...path])
+
+/** `paths`: of all the file's leaves. Rejects with an Error that says what is wrong. */
+export async function columnValues(
+  buffer: AsyncBuffer,
+  group: RowGroup,
+  paths: readonly SchemaTree[][],
+  column: SchemaTree,
+  writer: string | undefined,
+): Promise<DecodedArray> {
+  const rows = Number(group.num_rows)
+  const values = new Map<string, DecodedArray>()
+  for (const [place, schemaPath] of paths.entries()) {
+    if (schemaPath[1] !== column) continue
+    const { element, path } = schemaPath.at(-1)!
+    const { meta_data: chunk, file_path: elsewhere } = group.columns[place]!
+    if (chunk === undefined || elsewhere) throw new Error('its values are not in this file')
+    const start = Number(chunk.dictionary_page_offset || chunk.data_page_offset)
+    const bytes = new Uint8Array(await buffer.slice(start, start + Number(chunk.total_compressed_size)))
+    const { type, codec } = chunk
+    const once = unpackingOnce(codec)
+    const decoder = { pathInSchema: path, type, element, schemaPath, codec, parsers, compressors: once, utf8: false }
+    checkNullCount(checkPages(bytes, chunk, decoder, rows), chunk, decoder, writer)
+    const { data } = readColumn(
+      readerOf(bytes),
+      { groupStart: 0, selectStart: 0, selectEnd: rows, groupRows: rows },
+      decoder,
+    )
+    values.set(path.join('.'), flatten(data))
+  }
+  assembleNested(values, column, parsers)
+  const whole = values.get(column.element.name)
+  if (whole?.length !== rows) throw new Error('values are missing')
+  return whole
+}
+
+/** For one chunk, whose pages are gone through twice. */
+function unpackingOnce(codec: CompressionCodec): Compressors {
+  const unpack = COMPRESSORS[codec]
+  if (unpack === undefined) return {}
+  const pages = new Map<number, Uint8Array>()
+  return {
+    [codec](input: Uint8Array, length: number) {
+      // Some fail on an empty page, such as the dictionary of a column of NULLs.
+      if (length === 0) return new Uint8Array()
+      if (!pages.has(input.byteOffset)) pages.set(input.byteOffset, unpack(input, length))
+      return pages.get(input.byteOffset)!
+    },
+  }
+}

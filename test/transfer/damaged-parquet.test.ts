@@ -1,0 +1,65 @@
+/** A Parquet file with a changed byte is refused with 22P04, or gives the rows that it had. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { DuckDBInstance } from '@duckdb/node-api'
+import { parquetMetadata, parquetReadObjects } from 'hyparquet'
+import { afterAll, expect, test } from 'vitest'
+import { Database } from '../../server/library/alopex.ts'
+
+const folder = mkdtempSync(join(tmpdir(), 'alopex-damaged-'))
+const file = join(folder, 'rows.parquet')
+const db = await Database.open(':memory:')
+afterAll(async () => {
+  await db.close()
+  rmSync(folder, { recursive: true })
+})
+
+/** Each different answer to `query`, or SQLSTATE, with the first change that has led to it. */
+async function outcomes(table: string, query: string): Promise<Map<string, string>> {
+  const whole = readFileSync(file)
+  const found = new Map<string, string>()
+  for (let at = 0; at < whole.length; at++)
+    for (const bit of [1, 2, 16]) {
+      writeFileSync(file, whole.with(at, whole[at]! ^ bit))
+      const outcome = await db.execute(`COPY ${table} FROM '${file}' (FORMAT parquet)`).then(
+        async () => JSON.stringify(await db.query(`WITH loaded AS (DELETE FROM ${table} RETURNING *) ${query}`)),
+        ({ code }) => code,
+      )
+      if (!found.has(outcome)) found.set(outcome, `bit ${bit} of byte ${at}`)
+    }
+  return found
+}
+
+test('no change of an exported file changes its rows', async () => {
+  const rows = 'SELECT nullif(n, 3) AS n, n % 2 AS few, ARRAY[n, NULL] AS list FROM generate_series(1, 12) n'
+  await db.execute(`CREATE TABLE own AS ${rows} LIMIT 0; COPY (${rows}) TO '${file}' (FORMAT parquet)`)
+  const found = await outcomes('own', 'TABLE loaded ORDER BY n')
+  expect(found.delete(JSON.stringify(await db.query(`${rows} ORDER BY 1`)))).toBe(true)
+  // A list that has lost its mark is a struct, which is no array.
+  found.delete('22P02')
+  expect([...found]).toEqual([['22P04', expect.any(String)]])
+})
+
+test('without checksums, no value turns into NULL', async () => {
+  const instance = await DuckDBInstance.create(':memory:')
+  const connection = await instance.connect()
+  await connection.run(`COPY (SELECT nullif(n, 3)::int AS n, (n % 2)::int AS few FROM range(20) r(n))
+    TO '${file}' (COMPRESSION uncompressed)`)
+  connection.closeSync()
+  instance.closeSync()
+  await db.execute('CREATE TABLE theirs (n numeric, few numeric)')
+  const found = await outcomes('theirs', 'SELECT count(n)::int AS n, count(few)::int AS few FROM loaded')
+  expect(found.delete('[{"n":19,"few":20}]')).toBe(true)
+  expect([...found]).toEqual([['22P04', expect.any(String)]])
+})
+
+test('the index of pages allows for their checksums', async () => {
+  const rows = "SELECT n, lpad(n::text, 1000, '0') AS wide FROM generate_series(0, 2999) n"
+  await db.execute(`COPY (${rows}) TO '${file}' (FORMAT parquet)`)
+  const { buffer } = new Uint8Array(readFileSync(file))
+  expect(parquetMetadata(buffer).row_groups[0]!.columns[1]!.offset_index_offset).toBeDefined()
+  expect(await parquetReadObjects({ file: buffer, rowStart: 2999, useOffsetIndex: true })).toEqual([
+    { n: 2999, wide: '2999'.padStart(1000, '0') },
+  ])
+})
