@@ -21,7 +21,7 @@ import { MUST_NOT_WAIT } from '../pace.ts'
 import { keepingRows } from '../rescan.ts'
 import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
 import { cannotWait, Suspend } from '../suspend.ts'
-import { bindNullSafe, type Callable, type CallSite, callSite } from './functions.ts'
+import { bindNullSafe, type Callable, type CallSite, callSite, isBuiltIn } from './functions.ts'
 import { nullMatches } from './null-matches.ts'
 import { ANSWERS, type Answer, quantifiedAnswer } from './subplan-answers.ts'
 
@@ -330,7 +330,10 @@ function* answering(operator: Operator, x: Execution, answer: Answer): Asking<Va
 
 /** The answer of a small plan, without its operators; undefined where they are needed. */
 function chained(site: SubplanSite, x: Execution, answer: Answer): (() => Value | undefined) | undefined {
-  if (site.expression.params.length === 0 || x.instruments !== undefined) return undefined
+  const { params, link } = site.expression
+  if (params.length === 0 || x.instruments !== undefined) return undefined
+  // A run may be given up after some rows were compared.
+  if ('functions' in link && !link.functions.every(isBuiltIn)) return undefined
   const run = site.operator().chain?.(x, answer.take)
   if (run === undefined) return undefined
   return () => {

@@ -40,6 +40,10 @@ select array(select left(md5(repeat('x', 900000 + x)), 4) from unnest(a) x) from
 create sequence calls;
 create domain counted int check (nextval('calls') > 0);
 select of_all('select count(*) from unnest(a::counted[])'), currval('calls');
+create function slowly_equal(a int, b int) returns bool language plpgsql as $$
+begin perform nextval('calls'), md5(repeat('x', 900000 + b)); return a = b; end $$;
+create operator ==== (function = slowly_equal, leftarg = int, rightarg = int);
+select 0 ==== any (select generate_series(1, id)), currval('calls') from t where id = 6;
 -- What is not asked for does not fail.
 select of_all('exists (select from unnest(array[id, 0]) x where 1000 / x > 0)');
 select of_all('select 1000 / x from unnest(array[id, 0]) x limit 1');
