@@ -1,9 +1,11 @@
 /** A Parquet file with a changed byte is refused with 22P04, or gives the rows that it had. */
+
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
 import { parquetMetadata, parquetReadObjects } from 'hyparquet'
+import { parquetWriteBuffer } from 'hyparquet-writer'
 import { afterAll, expect, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
 
@@ -62,4 +64,18 @@ test('the index of pages allows for their checksums', async () => {
   expect(await parquetReadObjects({ file: buffer, rowStart: 2999, useOffsetIndex: true })).toEqual([
     { n: 2999, wide: '2999'.padStart(1000, '0') },
   ])
+})
+
+test("fastparquet's false for a column without NULLs is no damage", async () => {
+  const whole = Buffer.from(
+    parquetWriteBuffer({ columnData: [{ name: 'n', data: [4, 5], type: 'INT32', nullable: false }] }),
+  )
+  // In Thrift: the repetition as the integer 0, and the name.
+  const at = whole.indexOf(Buffer.from('250018016e', 'hex'))
+  expect(at).toBeGreaterThan(0)
+  const changed = Buffer.concat([whole.subarray(0, at), Buffer.of(0x22), whole.subarray(at + 2)])
+  changed.writeUInt32LE(changed.readUInt32LE(changed.length - 8) - 1, changed.length - 8)
+  writeFileSync(file, changed)
+  await db.execute(`CREATE TABLE inferred (n int); COPY inferred FROM '${file}' (FORMAT parquet)`)
+  expect(await db.query('TABLE inferred')).toEqual([{ n: 4 }, { n: 5 }])
 })

@@ -1,5 +1,7 @@
 /** A file's footer has no checksum. Damage shows where its schema, its groups of rows and its counts contradict each other. */
-import { type FileMetaData, parquetSchema, type SchemaElement } from 'hyparquet'
+
+import { type AsyncBuffer, type FileMetaData, parquetSchema, type SchemaElement } from 'hyparquet'
+import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js'
 import { pathsToLeaves } from './columns.ts'
 import { logicalOf } from './natural.ts'
 
@@ -23,6 +25,21 @@ export function checkFooter(metadata: FileMetaData): void {
   }
   // Some writers state none for the whole file.
   if (rows < metadata.num_rows) throw new Error('rows are missing')
+}
+
+/** Behind the footer: its length, and the magic word. */
+const TAIL_BYTES = 8
+
+/** With `has_nulls='infer'` fastparquet writes `false` for REQUIRED, which hyparquet drops. */
+export async function mendRepetitions(
+  { schema, metadata_length: length }: FileMetaData,
+  file: AsyncBuffer,
+): Promise<void> {
+  if (schema.slice(1).every((element) => element.repetition_type !== undefined)) return
+  const end = file.byteLength - TAIL_BYTES
+  const written = deserializeTCompactProtocol({ view: new DataView(await file.slice(end - length, end)), offset: 0 })
+  for (const [at, { field_3: repetition }] of (written.field_2 as { field_3?: unknown }[]).entries())
+    if (repetition === false) schema[at]!.repetition_type = 'REQUIRED'
 }
 
 function isSound(element: SchemaElement): boolean {

@@ -27,7 +27,7 @@ import { allowedNames } from '../column-names.ts'
 import { withLine } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
 import { columnValues, pathsToLeaves } from './columns.ts'
-import { checkFooter } from './footer.ts'
+import { checkFooter, mendRepetitions } from './footer.ts'
 import { isUnsigned32 } from './forms.ts'
 import { type Natural, naturalOf } from './natural.ts'
 
@@ -73,6 +73,7 @@ async function opened(handle: FileHandle): Promise<ParquetFile> {
 async function footerOf(buffer: AsyncBuffer): Promise<FileMetaData> {
   try {
     const metadata = await parquetMetadataAsync(buffer, { geoparquet: false })
+    await mendRepetitions(metadata, buffer)
     checkFooter(metadata)
     return metadata
   } catch (error) {
