@@ -344,3 +344,12 @@ test('an update needs, and then depends on, what the control file requires by th
     'ERROR:  2BP01: cannot drop extension hstore because other objects depend on it',
   ])
 })
+
+test('the versions of an extension are listed, with the ways between them', async () => {
+  const text = await run(`
+SELECT * FROM pg_available_extension_versions WHERE name = 'ledger' ORDER BY version;
+SELECT * FROM pg_extension_update_paths('ledger') ORDER BY 1, 2;
+`)
+  expect(text).toContain([1, 2, 3].map((version) => `ledger|${version}|f|t|f|f|books|{money_words}|\n`).join(''))
+  expect(text).toContain('source|target|path\n1|2|1--2\n1|3|1--2--3\n2|1|\n2|3|2--3\n3|1|\n3|2|\n')
+})

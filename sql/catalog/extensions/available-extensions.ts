@@ -1,17 +1,22 @@
 /** The extensions that CREATE EXTENSION knows, by name. */
 import { FUNCTION_EXTENSIONS } from '../../types/extension/extensions.ts'
-import { listedExtensions } from './extension-files.ts'
+import { type ExtensionControl, type ExtensionFiles, listedExtensions } from './extension-files.ts'
 import { builtinExtensions } from './extension-home.ts'
 
-export interface AvailableExtension {
-  readonly name: string
-  readonly version: string
-  readonly comment: string
-  readonly requires?: readonly string[]
+const USUAL = { requires: [], schema: undefined, isRelocatable: true, isForSuperuser: true, isTrusted: true }
+const UNTRUSTED: ReadonlySet<string> = new Set(['postgres_fdw', 'dblink', 'bloom'])
+
+export const PLPGSQL: ExtensionControl = {
+  ...USUAL,
+  name: 'plpgsql',
+  version: '1.0',
+  comment: 'PL/pgSQL procedural language',
+  schema: 'pg_catalog',
+  isRelocatable: false,
 }
 
 /** With those that folders have as scripts. */
-export function allExtensions(path: string): readonly AvailableExtension[] {
+export function allExtensions(path: string): readonly (ExtensionControl | ExtensionFiles)[] {
   const builtIn = availableExtensions()
   const found = listedExtensions(
     path,
@@ -21,5 +26,9 @@ export function allExtensions(path: string): readonly AvailableExtension[] {
 }
 
 /** Those that are built in. */
-export const availableExtensions = (): readonly AvailableExtension[] =>
-  [...builtinExtensions(), ...FUNCTION_EXTENSIONS].sort((a, b) => (a.name < b.name ? -1 : 1))
+export const availableExtensions = (): readonly ExtensionControl[] =>
+  [PLPGSQL, ...builtinExtensions(), ...FUNCTION_EXTENSIONS].map((each) => ({
+    ...USUAL,
+    ...each,
+    isTrusted: !UNTRUSTED.has(each.name),
+  }))

@@ -11,7 +11,8 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { sqlError } from '../../types/error.ts'
 
-export interface ExtensionFiles {
+/** What a control file says. */
+export interface ExtensionControl {
   readonly name: string
   readonly version: string
   readonly comment: string
@@ -19,7 +20,12 @@ export interface ExtensionFiles {
   /** Where it has to be; undefined: anywhere. */
   readonly schema: string | undefined
   readonly isRelocatable: boolean
-  readonly needsSuperuser: boolean
+  /** Only a superuser may create it, unless it is trusted. */
+  readonly isForSuperuser: boolean
+  readonly isTrusted: boolean
+}
+
+export interface ExtensionFiles extends ExtensionControl {
   /** Of its scripts. */
   readonly folder: string
 }
@@ -44,7 +50,8 @@ export function extensionFiles(path: string, name: string): ExtensionFiles | und
     requires: (settings.get('requires') ?? '').split(',').flatMap((each) => each.trim() || []),
     schema: settings.get('schema'),
     isRelocatable: isOn('relocatable'),
-    needsSuperuser: (!settings.has('superuser') || isOn('superuser')) && !isOn('trusted'),
+    isForSuperuser: !settings.has('superuser') || isOn('superuser'),
+    isTrusted: isOn('trusted'),
     folder: existsSync(own) ? own : folder,
   }
 }
@@ -62,24 +69,52 @@ export function scriptsTo(
   to: string,
   files: readonly string[] = readdirSync(folder),
 ): readonly Script[] {
-  const steps: { readonly file: string; readonly before: string | undefined; readonly after: string }[] = []
-  for (const file of files) {
-    if (!file.startsWith(`${name}--`) || !file.endsWith('.sql')) continue
-    const [first, second] = file.slice(name.length + 2, -'.sql'.length).split('--')
-    steps.push({ file, before: second === undefined ? undefined : first, after: second ?? first! })
-  }
-  const ways = new Map<string | undefined, typeof steps>([[from, []]])
-  for (const [version, way] of ways) {
-    if (version === to)
-      return way.map(({ file, after }) => ({ version: after, text: readFileSync(join(folder, file), 'utf8') }))
-    for (const step of steps) if (step.before === version && !ways.has(step.after)) ways.set(step.after, [...way, step])
-  }
+  const way = waysFrom(stepsOf(name, files), from).get(to)
+  if (way !== undefined)
+    return way.map(({ file, after }) => ({ version: after, text: readFileSync(join(folder, file), 'utf8') }))
   throw sqlError(
     '22023',
     from === undefined
       ? `extension "${name}" has no installation script nor update path for version "${to}"`
       : `extension "${name}" has no update path from version "${from}" to version "${to}"`,
   )
+}
+
+export const creatableVersions = ({ name, folder }: ExtensionFiles): string[] =>
+  [...waysFrom(stepsOf(name, readdirSync(folder)), undefined).keys()].filter((version) => version !== undefined)
+
+/** Each pair of versions, and those that an update passes: `1--2--3`, or null where there is no way. */
+export function updatePaths({ name, folder }: ExtensionFiles): (string | null)[][] {
+  const steps = stepsOf(name, readdirSync(folder))
+  const versions = [...new Set(steps.flatMap(({ before, after }) => [before ?? after, after]))]
+  return versions.flatMap((source) => {
+    const ways = waysFrom(steps, source)
+    const pathTo = (target: string) =>
+      ways.get(target)?.reduce((path, { after }) => `${path}--${after}`, source) ?? null
+    return versions.flatMap((target) => (target === source ? [] : [[source, target, pathTo(target)]]))
+  })
+}
+
+interface Step {
+  readonly file: string
+  readonly before: string | undefined
+  readonly after: string
+}
+
+const stepsOf = (name: string, files: readonly string[]): Step[] =>
+  files
+    .filter((file) => file.startsWith(`${name}--`) && file.endsWith('.sql'))
+    .map((file) => {
+      const [first, second] = file.slice(name.length + 2, -'.sql'.length).split('--')
+      return { file, before: second === undefined ? undefined : first, after: second ?? first! }
+    })
+
+/** The shortest way to each version that can be reached. */
+function waysFrom(steps: readonly Step[], from: string | undefined): ReadonlyMap<string | undefined, readonly Step[]> {
+  const ways = new Map<string | undefined, readonly Step[]>([[from, []]])
+  for (const [version, way] of ways)
+    for (const step of steps) if (step.before === version && !ways.has(step.after)) ways.set(step.after, [...way, step])
+  return ways
 }
 
 const LIBRARY = /MODULE_PATHNAME|\$libdir|language\s+'?c'?\b/i

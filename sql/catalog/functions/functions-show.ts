@@ -14,7 +14,6 @@ import type { FunctionRow, RelationRow } from '../catalog.ts'
 import { Derived } from '../derived.ts'
 import { findPart } from '../descriptors/holders.ts'
 import { isKeyTrigger } from '../descriptors/key-triggers.ts'
-import { allExtensions } from '../extensions/available-extensions.ts'
 import { nameLookup } from '../lookup.ts'
 import { formatType, qualifiedRelationName, quoteIdentifier, quoteQualified, relationName } from '../names.ts'
 import {
@@ -546,25 +545,7 @@ export const SHOW_FUNCTIONS: FunctionTable = {
     property(INDEX_PROPERTIES, relationOf(c, index)?.index?.method, name),
   ),
   pg_index_column_has_property: fromCatalog(columnProperty),
-  pg_available_extensions: set(
-    (call) => () =>
-      allExtensions(contextOf(call).extensionPath).map(
-        ({ name, version, comment }) => new RecordValue([name, version, comment], [OID.name, OID.text, OID.text]),
-      ),
-  ),
-  pg_available_extension_versions: set(
-    (call) => () =>
-      allExtensions(contextOf(call).extensionPath).map(
-        ({ name, version, comment }) =>
-          new RecordValue(
-            [name, version, true, false, true, null, null, comment],
-            [OID.name, OID.text, OID.bool, OID.bool, OID.bool, OID.name, NAME_ARRAY, OID.text],
-          ),
-      ),
-  ),
-  pg_extension_update_paths: set(() => () => []),
 }
-const NAME_ARRAY = oid(1003)
 
 /** By pg_trigger.oid. */
 export function findTrigger(c: CatalogCallContext, wanted: number) {

@@ -6,6 +6,7 @@ import { install } from '../../types/function.ts'
 import { registerCatalogTypes } from '../types/catalog-types.ts'
 import { ADDRESS_FUNCTIONS } from './functions-address.ts'
 import { DESCRIBE_FUNCTIONS } from './functions-describe.ts'
+import { EXTENSION_FUNCTIONS } from './functions-extension.ts'
 import { MORE_FUNCTIONS } from './functions-more.ts'
 import { PARTITION_FUNCTIONS } from './functions-partition.ts'
 import { PRIVILEGE_FUNCTIONS } from './functions-privilege.ts'
@@ -21,6 +22,7 @@ export function installCatalogFunctions(): void {
     DESCRIBE_FUNCTIONS,
     ADDRESS_FUNCTIONS,
     PRIVILEGE_FUNCTIONS,
+    EXTENSION_FUNCTIONS,
     MORE_FUNCTIONS,
     PARTITION_FUNCTIONS,
     SQL_FUNCTIONS,

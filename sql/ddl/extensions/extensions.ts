@@ -9,7 +9,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { ExtensionRow, NamespaceRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { availableExtensions } from '../../catalog/extensions/available-extensions.ts'
+import { availableExtensions, PLPGSQL } from '../../catalog/extensions/available-extensions.ts'
 import {
   type ExtensionFiles,
   extensionFiles,
@@ -39,9 +39,6 @@ import { makeSchema } from '../schemas.ts'
 import { DUMPED_TABLE_FUNCTIONS } from './dumped-tables.ts'
 import { changeMembers } from './extension-members.ts'
 import { runScripts } from './extension-scripts.ts'
-
-const PLPGSQL = { name: 'plpgsql', version: '1.0', comment: 'PL/pgSQL procedural language', requires: [] }
-const UNTRUSTED: ReadonlySet<string> = new Set(['postgres_fdw', 'dblink', 'bloom'])
 
 export function registerExtensions(): void {
   install(DUMPED_TABLE_FUNCTIONS)
@@ -96,7 +93,7 @@ const filesOf = ({ session }: Ddl, name: string): ExtensionFiles | undefined =>
   extensionFiles(session.context.extensionPath, name)
 
 async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, string>, cascade: boolean): Promise<void> {
-  const builtIn = name === PLPGSQL.name ? PLPGSQL : availableExtensions().find((each) => each.name === name)
+  const builtIn = availableExtensions().find((each) => each.name === name)
   const files = builtIn === undefined ? filesOf(ddl, name) : undefined
   const available = builtIn ?? files
   if (available === undefined) {
@@ -107,7 +104,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
   }
   const refused = `permission denied to create extension "${name}"`
   requireRight(ddl, 'database', ddl.editor.databaseOid, 'C', refused)
-  if ((files?.needsSuperuser === true || UNTRUSTED.has(name)) && !ddl.session.isSuperuser)
+  if (available.isForSuperuser && !available.isTrusted && !ddl.session.isSuperuser)
     throw sqlError('42501', refused, { hint: 'Must be superuser to create this extension.' })
   if (name === 'bloom') requireUpgraded(ddl, 'bloom indexes')
   const version = options.get('new_version') ?? available.version
@@ -118,7 +115,7 @@ async function create(ddl: Ddl, name: string, options: ReadonlyMap<string, strin
     throw notSupported(`the extension ${name}`, {
       detail: 'Its functions are in a library, which this server cannot load.',
     })
-  const requires = await createRequired(ddl, available.requires ?? [], options, cascade)
+  const requires = await createRequired(ddl, available.requires, options, cascade)
   const fixed = files?.schema
   if (fixed !== undefined && ddl.editor.namespaceByName(fixed) === undefined) await makeSchema(ddl, fixed, roleOf(ddl))
   const namespace = homeFor(ddl, name, (cascade ? fixed : undefined) ?? options.get('schema'), fixed)
