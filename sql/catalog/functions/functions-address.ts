@@ -9,11 +9,20 @@ import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
 import { columnOf, dataTable, fields } from '../builtin/tsv.ts'
 import type { RelationRow } from '../catalog.ts'
 import { CLASS, CLASS_OF } from '../classes.ts'
+import { findPart } from '../descriptors/holders.ts'
 import { NAMED_KINDS, namedByOid } from '../descriptors/named-objects.ts'
 import { formatType } from '../names.ts'
+import { grantsOn } from '../privileges/system-grants.ts'
 import { type CatalogCallContext, fromCatalog } from './call-context.ts'
 import { describe, familyOf, findDefault, readRow } from './functions-describe.ts'
-import { findConstraint, findDomainConstraint, ruleOwner } from './functions-show.ts'
+import {
+  findConstraint,
+  findConstraintTrigger,
+  findDomainConstraint,
+  findTrigger,
+  ruleOwner,
+  statisticsObject,
+} from './functions-show.ts'
 
 interface Address {
   readonly names: readonly string[]
@@ -92,6 +101,8 @@ const ADDRESSES: ReadonlyMap<Oid, AddressOf> = new Map<Oid, AddressOf>([
     (c, object) => {
       const found = findConstraint(c, object)
       if (found !== undefined) return { names: [...qualified(c, found.table), found.constraint.name] }
+      const fired = findConstraintTrigger(c, object)
+      if (fired !== undefined) return { names: [...qualified(c, fired.table), fired.trigger.name] }
       const domain = findDomainConstraint(c, object)
       return domain && { names: [typeText(c, domain.type.oid)], args: [domain.check.name] }
     },
@@ -134,6 +145,49 @@ const ADDRESSES: ReadonlyMap<Oid, AddressOf> = new Map<Oid, AddressOf>([
       return row && { names: [row.method, ...qualified(c, row)] }
     },
   ],
+  [
+    CLASS.trigger,
+    (c, object) => {
+      const found = findTrigger(c, object)
+      return found && { names: [...qualified(c, found.table), found.trigger.name] }
+    },
+  ],
+  [
+    CLASS.policy,
+    (c, object) => {
+      const found = findPart(c.catalog, 'policy', object)
+      return found && { names: [...qualified(c, found.table), found.part.name] }
+    },
+  ],
+  [
+    CLASS.statisticsObject,
+    (c, object) => {
+      const found = statisticsObject(c, object)
+      return found && { names: qualified(c, found.object) }
+    },
+  ],
+  [
+    CLASS.defaultAcl,
+    (c, object) => {
+      const row = c.catalog.own('default-acl', object)
+      if (row === undefined) return undefined
+      const names = [c.catalog.role(row.role), c.catalog.namespace(row.namespace)].flatMap((each) => each?.name ?? [])
+      return { names, args: [row.objects] }
+    },
+  ],
+  [
+    CLASS.userMapping,
+    (c, object) => {
+      const row = c.catalog.own('user-mapping', object)
+      const server = row && c.catalog.own('foreign-server', row.server)
+      return row && server && { names: [c.catalog.role(row.role)?.name ?? 'public'], args: [server.name] }
+    },
+  ],
+  [CLASS.parameter, (c, object) => plain(grantsOn(c.catalog, 'parameter', object)?.name)],
+  [CLASS.eventTrigger, (c, object) => plain(c.catalog.own('event-trigger', object)?.name)],
+  [CLASS.publication, (c, object) => plain(c.catalog.own('publication', object)?.name)],
+  [CLASS.publicationTable, publicationMember],
+  [CLASS.publicationSchema, publicationMember],
   [CLASS.familyOperator, (c, object) => familyMember(c, object, 'pg_amop', 'amop', 'strategy')],
   [CLASS.familyFunction, (c, object) => familyMember(c, object, 'pg_amproc', 'amproc', 'num')],
   [CLASS.language, fromData('pg_language', 'lanname')],
@@ -150,6 +204,17 @@ const ADDRESSES: ReadonlyMap<Oid, AddressOf> = new Map<Oid, AddressOf>([
   [CLASS.tsParser, fromData('pg_ts_parser', 'prsname', 'prsnamespace')],
   [CLASS.tsTemplate, fromData('pg_ts_template', 'tmplname', 'tmplnamespace')],
 ])
+
+function publicationMember(c: CatalogCallContext, object: Oid): Address | undefined {
+  for (const { name, tables, schemas } of c.catalog.publications()) {
+    const schema = schemas.find((each) => each.oid === object)
+    if (schema !== undefined) return { names: [schemaOf(c, schema)], args: [name] }
+    const member = tables.find((each) => each.oid === object)
+    const table = member && c.catalog.relation(member.table)
+    if (table !== undefined) return { names: qualified(c, table), args: [name] }
+  }
+  return undefined
+}
 
 function familyMember(c: CatalogCallContext, object: Oid, table: string, prefix: string, number: string) {
   const row = readRow(table, object)

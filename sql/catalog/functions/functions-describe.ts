@@ -95,6 +95,23 @@ function describePolicy(c: CatalogCallContext, object: Oid) {
   }
 }
 
+const DEFAULT_WORDS = { r: 'relations', S: 'sequences', f: 'functions', T: 'types', n: 'schemas' } as const
+
+function describeDefaultPrivileges(c: CatalogCallContext, object: Oid): Described | undefined {
+  const row = c.catalog.own('default-acl', object)
+  const role = row && c.catalog.role(row.role)?.name
+  if (row === undefined || role === undefined) return undefined
+  const schema = namespaceName(c, row.namespace)
+  const objects = DEFAULT_WORDS[row.objects]
+  const whose = (shown: (name: string) => string): string =>
+    `role ${shown(role)}${schema === undefined ? '' : ` in schema ${shown(schema)}`}`
+  return {
+    text: `default privileges on new ${objects} belonging to ${whose(String)}`,
+    type: 'default acl',
+    identity: `for ${whose(quoteIdentifier)} on ${row.objects === 'r' ? 'tables' : objects}`,
+  }
+}
+
 const qualify = (c: CatalogCallContext, namespace: Oid, name: string): string =>
   quoteQualified(namespaceName(c, namespace), name)
 
@@ -246,6 +263,7 @@ const CLASSES: ReadonlyMap<Oid, Describe> = new Map<Oid, Describe>([
   ],
   [CLASS.constraint, describeConstraint],
   [CLASS.attrdef, describeDefault],
+  [CLASS.defaultAcl, describeDefaultPrivileges],
   [CLASS.trigger, describeTrigger],
   [CLASS.policy, describePolicy],
   [CLASS.statisticsObject, describeStatistics],

@@ -11,6 +11,7 @@ import { defaultNumber } from '../descriptors/holders.ts'
 import { keyTriggersOf } from '../descriptors/key-triggers.ts'
 import { NAMED_KINDS, type NamedKind } from '../descriptors/named-objects.ts'
 import { isMember, membersOf } from '../extensions/extension-home.ts'
+import { LANGUAGE } from '../languages.ts'
 import { isReferencedPart } from '../partitions/partitions.ts'
 import { rolesIn } from '../privileges/acl.ts'
 import { grantableColumns } from '../privileges/column-grants.ts'
@@ -338,7 +339,8 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
       type: column.generated === undefined ? 'a' : 'i',
     }
     for (const to of references(view, column.default, row)) {
-      if (to.object !== row.oid || to.sub !== column.number) yield { from, to, type: to.object === row.oid ? 'a' : 'n' }
+      if (to.object !== row.oid || to.sub !== column.number)
+        yield { from, to, type: to.object === row.oid && column.generated === undefined ? 'a' : 'n' }
     }
   }
   for (const trigger of row.triggers ?? []) {
@@ -435,6 +437,7 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
     return
   }
   const columns = new Set([...index.keys.map((key) => key.column), ...index.include].filter((column) => column > 0))
+  if (columns.size === 0) columns.add(0)
   const others: ObjectAddress[] = []
   for (const tree of [...index.keys.map((key) => key.expression), index.predicate]) {
     for (const to of references(view, tree, table)) {
@@ -442,7 +445,6 @@ function* indexDependencies(view: CatalogView, row: RelationRow, self: ObjectAdd
       else others.push(to)
     }
   }
-  if (columns.size === 0) columns.add(0)
   for (const column of columns) yield { from: self, to: address(CLASS.relation, index.table, column), type: 'a' }
   for (const to of [...others, ...comparedBy(index)]) yield { from: self, to, type: 'n' }
 }
@@ -453,16 +455,29 @@ function* comparedBy({ keys }: IndexRow): Iterable<ObjectAddress> {
   for (const { opclass } of keys) if (isMember(CLASS.opclass, opclass)) yield address(CLASS.opclass, opclass)
 }
 
-/** With those of foreign keys' triggers and of built-in extensions' members, which nothing has to drop. */
+/** With those that DROP does not follow: of foreign keys' triggers, on languages, and of built-in extensions' members. */
 function* shownDependencies(view: CatalogView, lookup: NamedLookup | undefined): Iterable<Dependency> {
   for (const kind of lookup === undefined ? DEPENDENT_KINDS : [lookup.column as DependentKind])
     for (const row of userRows(view, kind, lookup, kind)) {
       yield* needsOf(view, kind, row as never)
       if (kind === 'relation') yield* keyTriggerDependencies(view, row as RelationRow)
+      if (kind === 'relation') yield* redundantDependencies(row as RelationRow)
+      if (kind === 'function' && (row as FunctionRow).language === LANGUAGE.plpgsql)
+        yield { from: address(CLASS.function, row.oid), to: address(CLASS.language, LANGUAGE.plpgsql), type: 'n' }
       if (kind !== 'extension') continue
       for (const [classOid, object] of membersOf((row as RowOf['extension']).name))
         yield { from: address(oid(classOid), oid(object)), to: address(CLASS.extension, row.oid), type: 'e' }
     }
+}
+
+/** Others imply these, but PostgreSQL records them, and tools look for them. */
+function* redundantDependencies({ oid: relation, constraints, triggers = [] }: RelationRow): Iterable<Dependency> {
+  for (const { oid: object, type, columns } of constraints)
+    for (const column of type === 'c' ? columns : [])
+      yield { from: address(CLASS.constraint, object), to: address(CLASS.relation, relation, column), type: 'n' }
+  for (const { constraint } of triggers)
+    if (constraint !== undefined)
+      yield { from: address(CLASS.constraint, constraint.oid), to: address(CLASS.relation, relation), type: 'a' }
 }
 
 function* keyTriggerDependencies(view: CatalogView, table: RelationRow): Iterable<Dependency> {

@@ -203,17 +203,7 @@ function besideOf(view: CatalogView, kind: DependentKind, row: Descriptor): Desc
 }
 
 function edgesOf(view: CatalogView, kind: DependentKind, row: Descriptor): readonly Dependency[] {
-  const edges: Dependency[] = []
-  const defaults = new Set<Oid>()
-  const generated = new Set<Oid>()
-  for (const edge of needsOf(view, kind, row as never)) {
-    const { from, type } = edge
-    if (from.classOid === CLASS.attrdef && !defaults.has(from.object)) {
-      defaults.add(from.object)
-      if (type === 'i') generated.add(from.object)
-      edges.push(edge)
-    } else edges.push(generated.has(from.object) ? { ...edge, type: 'n' } : edge)
-  }
+  const edges = [...needsOf(view, kind, row as never)]
   if (kind === 'extension') edges.push(...membersOf(view, row as RowOf['extension']))
   return edges
 }

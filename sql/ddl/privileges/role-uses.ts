@@ -12,8 +12,6 @@ import { type Ddl, describe } from '../context.ts'
 import { ONLY_OWNED } from './owned-rows.ts'
 import { rolesNamedBy } from './role-locks.ts'
 
-const DEFAULT_WORDS = { r: 'relations', S: 'sequences', f: 'functions', T: 'types', n: 'schemas' } as const
-
 /** Indexes, arrays and row types go with what they are of. */
 const isPart = (row: Descriptor): boolean => 'index' in row || ('isArray' in row && (row.isArray || row.relation !== 0))
 
@@ -61,8 +59,7 @@ export function roleUses(ddl: Ddl, role: Oid): string[] {
     else if (has(row.acl)) out.push(`privileges for large object ${object}`)
   }
   for (const row of ddl.editor.ownAll('default-acl')) {
-    const where = row.namespace === 0 ? '' : ` in schema ${ddl.editor.namespace(row.namespace)?.name}`
-    const what = `default privileges on new ${DEFAULT_WORDS[row.objects]} belonging to role ${ddl.editor.role(row.role)?.name}${where}`
+    const what = describe(ddl, CLASS.defaultAcl, row.oid)
     if (row.role === role) out.push(`owner of ${what}`)
     else if (has(row.acl)) out.push(`privileges for ${what}`)
   }
