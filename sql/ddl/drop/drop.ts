@@ -38,7 +38,7 @@ import {
   stringNode,
   update,
 } from '../context.ts'
-import { noteDropped } from '../events/changed-objects.ts'
+import { noteDropped } from '../events/dropped-objects.ts'
 import { commandHasDropped } from '../events/event-firing.ts'
 import { eventTriggerNamed } from '../events/event-triggers.ts'
 import { forgetMember, ownPublication, publicationNamed } from '../foreign/publications.ts'

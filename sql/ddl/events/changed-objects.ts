@@ -1,48 +1,20 @@
-/**
- * What a command has done to the catalog, as pg_event_trigger_ddl_commands() and pg_event_trigger_dropped_objects() tell it: read
- * from the editor's changes, a table's constraints, triggers and columns too. What is gone can no longer be looked up, so that it
- * is described from what the changes remember.
- */
+/** What a command has made or altered, as pg_event_trigger_ddl_commands() tells it: read from the editor's changes. */
 
 import type { RangeVar } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import type {
-  CastRow,
-  CollationRow,
-  CommentRow,
-  ExtensionRow,
-  FunctionRow,
-  NamespaceRow,
-  OperatorRow,
-  RelationRow,
-  TypeRow,
-} from '../../catalog/catalog.ts'
+import type { CommentRow, NamespaceRow, PublicationRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
-import { NAMED, NAMED_KINDS, type NamedKind, type NamedObject } from '../../catalog/descriptors/named-objects.ts'
-import { formatType, namespaceNamed, quoteIdentifier, quoteQualified } from '../../catalog/names.ts'
+import { NAMED_KINDS } from '../../catalog/descriptors/named-objects.ts'
+import { namespaceNamed } from '../../catalog/names.ts'
 import type { Change, Editor } from '../../catalog/store/editor.ts'
-import type { ObjectAddress } from '../../catalog/system-tables/virtual-depend.ts'
 import type { Backend } from '../../session/backend.ts'
-import type { ChangedObject, DroppedObject } from '../../session/ddl-event.ts'
+import type { ChangedObject } from '../../session/ddl-event.ts'
 
-/** Where its schema and name do not say it. */
-type Address = Partial<Pick<DroppedObject, 'sub' | 'names' | 'args'>>
-
-interface Command {
+export interface Command {
   readonly session: Backend
   readonly editor: Editor
 }
 
-const RELATIONS = {
-  r: 'table',
-  p: 'table',
-  i: 'index',
-  S: 'sequence',
-  v: 'view',
-  m: 'materialized view',
-  c: 'composite type',
-  t: 'toast table',
-} as const
 const CREATES: Partial<Record<RelationRow['kind'], string>> = { i: 'CREATE INDEX', S: 'CREATE SEQUENCE' }
 
 /** The first state of each object and the last one. */
@@ -52,7 +24,7 @@ interface Fate {
   readonly old: Change['old']
   row: Change['row']
 }
-function fatesOf(changes: readonly Change[]): readonly Fate[] {
+export function fatesOf(changes: readonly Change[]): readonly Fate[] {
   const fates = new Map<string, Fate>()
   for (const { kind, oid: object, old, row } of changes) {
     const known = fates.get(`${kind} ${object}`)
@@ -77,6 +49,22 @@ export function addressesOf(
       { classOid: oid(0), object: oid(0), sub: 0, tag, type: objtype.replace('OBJECT_', '').replaceAll('_', ' ') },
     ]
   }
+  if (tag === 'ALTER DEFAULT PRIVILEGES') {
+    const { objtype } = (node as { action: { objtype: string } }).action
+    return [{ classOid: oid(0), object: oid(0), sub: 0, tag, type: `${objtype.replace('OBJECT_', '')}S` }]
+  }
+  if (tag.endsWith('USER MAPPING'))
+    return fates.flatMap((fate) => (fate.kind === 'user-mapping' ? one(CLASS.userMapping, fate.oid) : []))
+  if (tag === 'ALTER PUBLICATION' && (node as { pubobjects?: unknown }).pubobjects !== undefined)
+    return fates
+      .filter(({ kind }) => kind === 'publication')
+      .flatMap((fate) => {
+        const [old, row] = [fate.old as PublicationRow, fate.row as PublicationRow]
+        return [
+          ...without(row.tables, old.tables).flatMap((member) => one(CLASS.publicationTable, member.oid)),
+          ...without(row.schemas, old.schemas).flatMap((member) => one(CLASS.publicationSchema, member.oid)),
+        ]
+      })
   if (tag === 'COMMENT')
     return fates
       .filter(({ kind }) => kind === 'comment')
@@ -103,6 +91,11 @@ export function addressesOf(
   return changed === undefined ? [] : one(MAIN[changed.kind]!, changed.oid)
 }
 
+export const without = <Part extends { readonly oid: Oid }>(
+  parts: readonly Part[] = [],
+  others: readonly Part[] = [],
+): Part[] => parts.filter((part) => !others.some((other) => other.oid === part.oid))
+
 /** A table's sequences come before it, its indexes after it. */
 const ORDER = ['CREATE SCHEMA', 'CREATE SEQUENCE', 'CREATE TABLE', 'CREATE INDEX']
 const MAIN: Partial<Record<Change['kind'], Oid>> = {
@@ -114,6 +107,7 @@ const MAIN: Partial<Record<Change['kind'], Oid>> = {
   collation: CLASS.collation,
   cast: CLASS.cast,
   operator: CLASS.operator,
+  publication: CLASS.publication,
   ...Object.fromEntries(NAMED_KINDS.map((kind) => [kind, CLASS_OF[kind]])),
 }
 
@@ -134,7 +128,7 @@ function creation({ kind, oid: object, row }: Fate, tag: string): ChangedObject[
 }
 
 /** What stands in its table's row, by the last word of its commands. */
-const PARTS = {
+export const PARTS = {
   TRIGGER: { list: 'triggers', classOid: CLASS.trigger },
   RULE: { list: 'rules', classOid: CLASS.rewrite },
   POLICY: { list: 'policies', classOid: CLASS.policy },
@@ -171,188 +165,4 @@ function relationNamed(ddl: Command, node: unknown): RelationRow | undefined {
       : [namespaceNamed({ catalog: ddl.editor, searchPath: ddl.session.searchPath }, schema) ?? oid(0)]
   const wanted = isRenamed ? newname! : name.relname
   return places.map((place) => ddl.editor.relationByName(place, wanted)).find((row) => row !== undefined)
-}
-
-// ── What is gone ───────────────────────────────────────────────────────────────────────────────────────────────
-
-/** Why something goes: the command names it, it is a part of what goes (`silent`), or else CASCADE takes it. */
-interface Reason {
-  readonly address: ObjectAddress
-  readonly original: boolean
-  readonly silent: boolean
-}
-const reasons = new WeakMap<Command, Map<string, Reason>>()
-
-export function noteDropped(ddl: Command, list: readonly Reason[]): void {
-  if (ddl.editor.ownCount('event-trigger') === 0) return
-  const known = reasons.get(ddl) ?? new Map<string, Reason>()
-  for (const each of list) known.set(`${each.address.classOid} ${each.address.object} ${each.address.sub}`, each)
-  reasons.set(ddl, known)
-}
-
-export function droppedBy(ddl: Command, changes: readonly Change[]): readonly DroppedObject[] {
-  const { editor } = ddl
-  const fates = fatesOf(changes).filter((fate) => fate.old !== undefined)
-  const schemas = new Map<Oid, string>()
-  for (const { kind, old } of fates) if (kind === 'namespace') schemas.set(old!.oid, (old as NamespaceRow).name)
-  const types = new Map<Oid, TypeRow>()
-  for (const { kind, old } of fates) if (kind === 'type') types.set(old!.oid, old as TypeRow)
-  const realSchemaOf = (namespace: Oid): string => editor.namespace(namespace)?.name ?? schemas.get(namespace) ?? ''
-  const schemaOf = (namespace: Oid): string => {
-    const name = realSchemaOf(namespace)
-    return name.startsWith('pg_temp_') ? 'pg_temp' : name
-  }
-  const typeOf = (type: Oid): string => {
-    const gone = types.get(type)
-    if (gone === undefined) return formatType({ catalog: editor, searchPath: [] }, type, undefined, true)
-    return gone.isArray ? `${typeOf(gone.element)}[]` : quoteQualified(schemaOf(gone.namespace), gone.name)
-  }
-  const dropped: DroppedObject[] = []
-  const add = (
-    classOid: Oid,
-    object: Oid,
-    type: string,
-    schema: string | null,
-    name: string | null,
-    identity: string,
-    { sub = 0, names = [schema, name].filter((part) => part !== null), args = [] }: Address = {},
-  ) => {
-    const reason = reasons.get(ddl)?.get(`${classOid} ${object} ${sub}`)
-    const isOriginal = reason?.original === true
-    const isNormal = !isOriginal && reason?.silent === false
-    dropped.push({
-      classOid,
-      object,
-      sub,
-      isOriginal,
-      isNormal,
-      isTemporary: schema === 'pg_temp',
-      type,
-      schema,
-      name,
-      identity,
-      names,
-      args,
-    })
-  }
-  // What belongs to an object is taken away before it.
-  for (const { kind, oid: object, old, row } of fates.toReversed()) {
-    if (kind === 'relation') {
-      const relation = old as RelationRow
-      const schema = schemaOf(relation.namespace)
-      const whole = `${quoteIdentifier(schema)}.${quoteIdentifier(relation.name)}`
-      if (row === undefined) add(CLASS.relation, object, RELATIONS[relation.kind], schema, relation.name, whole)
-      addParts(relation, row as RelationRow | undefined, schema, whole, add)
-      for (const each of relation.statisticsObjects ?? []) {
-        if ((row as RelationRow | undefined)?.statisticsObjects?.some((kept) => kept.oid === each.oid) === true)
-          continue
-        const home = schemaOf(each.namespace)
-        add(CLASS.statisticsObject, each.oid, 'statistics object', home, each.name, quoteQualified(home, each.name))
-      }
-    } else if (row !== undefined) continue
-    else if (kind === 'type') {
-      const { name, namespace, isArray, element } = old as TypeRow
-      const schema = schemaOf(namespace)
-      const of = isArray
-        ? (fates.find((fate) => fate.kind === 'type' && fate.oid === element)?.old as TypeRow)
-        : undefined
-      const shown = `${quoteIdentifier(schema)}.${quoteIdentifier(of?.name ?? name)}${isArray ? '[]' : ''}`
-      add(CLASS.type, object, 'type', schema, name, shown, { names: [shown] })
-    } else if (kind === 'function') {
-      const fn = old as FunctionRow
-      const signature = `${quoteQualified(realSchemaOf(fn.namespace), fn.name)}(${fn.argTypes.map(typeOf).join(',')})`
-      const type = fn.kind === 'p' ? 'procedure' : fn.kind === 'a' ? 'aggregate' : 'function'
-      add(CLASS.function, object, type, schemaOf(fn.namespace), null, signature, {
-        names: [realSchemaOf(fn.namespace), fn.name],
-        args: fn.argTypes.map(typeOf),
-      })
-    } else if (kind === 'namespace') {
-      const { name } = old as NamespaceRow
-      add(CLASS.namespace, object, 'schema', null, name, quoteIdentifier(name))
-    } else if (kind === 'extension') {
-      const { name } = old as ExtensionRow
-      add(CLASS.extension, object, 'extension', null, name, quoteIdentifier(name))
-    } else if (kind === 'collation') {
-      const { name, namespace } = old as CollationRow
-      const schema = schemaOf(namespace)
-      add(CLASS.collation, object, 'collation', schema, name, `${quoteIdentifier(schema)}.${quoteIdentifier(name)}`)
-    } else if (kind === 'cast') {
-      const { source, target } = old as CastRow
-      add(CLASS.cast, object, 'cast', null, null, `(${typeOf(source)} AS ${typeOf(target)})`, {
-        names: [typeOf(source)],
-        args: [typeOf(target)],
-      })
-    } else if (kind === 'operator') {
-      const { name, namespace, left, right } = old as OperatorRow
-      const schema = schemaOf(namespace)
-      const operands = `${left === 0 ? 'NONE' : typeOf(left)},${typeOf(right)}`
-      add(CLASS.operator, object, 'operator', schema, null, `${quoteIdentifier(schema)}.${name}(${operands})`, {
-        names: [schema, name],
-        args: [left, right].filter((type) => type !== 0).map(typeOf),
-      })
-    } else if (Object.hasOwn(NAMED, kind)) {
-      const { name, namespace } = old as NamedObject
-      const schema = namespace === 0 ? null : schemaOf(namespace)
-      add(
-        CLASS_OF[kind],
-        object,
-        NAMED[kind as NamedKind].word,
-        schema,
-        name,
-        quoteQualified(schema ?? undefined, name),
-      )
-    }
-  }
-  // What the command names stands before what went with it.
-  return dropped.sort((a, b) => Number(b.isOriginal) - Number(a.isOriginal))
-}
-
-/** Columns (of a table that is still there), constraints, triggers, rules and policies. */
-function addParts(
-  old: RelationRow,
-  row: RelationRow | undefined,
-  schema: string,
-  whole: string,
-  add: (
-    classOid: Oid,
-    object: Oid,
-    type: string,
-    schema: string | null,
-    name: null,
-    identity: string,
-    address: Address,
-  ) => void,
-): void {
-  if (row !== undefined)
-    for (const column of old.columns)
-      if (!column.dropped && row.columns[column.number - 1]?.dropped === true)
-        add(CLASS.relation, old.oid, 'table column', schema, null, `${whole}.${quoteIdentifier(column.name)}`, {
-          sub: column.number,
-          names: [schema, old.name, column.name],
-        })
-  for (const constraint of old.constraints)
-    if (row?.constraints.some((each) => each.oid === constraint.oid) !== true)
-      add(
-        CLASS.constraint,
-        constraint.oid,
-        'table constraint',
-        schema,
-        null,
-        `${quoteIdentifier(constraint.name)} on ${whole}`,
-        { names: [schema, old.name, constraint.name] },
-      )
-  for (const word of ['TRIGGER', 'RULE', 'POLICY'] as const) {
-    const { list, classOid } = PARTS[word]
-    for (const part of old[list] ?? [])
-      if (row?.[list]?.some((each) => each.oid === part.oid) !== true)
-        add(
-          classOid,
-          part.oid,
-          word.toLowerCase(),
-          word === 'RULE' ? null : schema,
-          null,
-          `${quoteIdentifier(part.name)} on ${whole}`,
-          { names: [schema, old.name, part.name] },
-        )
-  }
 }

@@ -10,7 +10,8 @@ import type { EventTriggerRow } from '../../catalog/catalog.ts'
 import type { Editor } from '../../catalog/store/editor.ts'
 import type { Backend } from '../../session/backend.ts'
 import type { DdlEvent } from '../../session/ddl-event.ts'
-import { addressesOf, droppedBy } from './changed-objects.ts'
+import { addressesOf } from './changed-objects.ts'
+import { droppedBy } from './dropped-objects.ts'
 
 /** Objects of commands that event triggers are told of. */
 const OBJECTS =
