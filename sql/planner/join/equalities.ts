@@ -7,7 +7,7 @@
  * The equalities are still asked, and are expected to leave out fewer rows by as much.
  */
 import { comparison } from '../../plan/calls.ts'
-import { collationOf } from '../../plan/collation.ts'
+import { C_COLLATION, collationOf } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -114,7 +114,9 @@ export function linksOf(c: JoinContext, equality: Expression): Link[] {
   if (equality.kind !== 'call' || strategyOf(c, equality)?.strategy !== EQUAL) return []
   const [x, y] = [equality.args[0]!, equality.args[1]!]
   const isAlike = (x.type === y.type && x.type !== OID.record) || (INTEGERS.has(x.type) && INTEGERS.has(y.type))
-  if (!isAlike || collationOf(x) !== collationOf(y) || relationsIn(equality).size < 2) return []
+  // The names of information_schema carry no collation, those of pg_catalog "C".
+  const isEqualAlike = collationOf(x) === collationOf(y) || (x.type === OID.name && [x, y].every(isEqualByBytes))
+  if (!isAlike || !isEqualAlike || relationsIn(equality).size < 2) return []
   // A cast to a domain may have checks, which other rows fail.
   const isColumn = (e: Expression): boolean => stripRelabel(e).kind === 'var' && tellsNothing(c.level.shared.catalog, e)
   if (!isColumn(x) || !isColumn(y)) return []
@@ -124,6 +126,8 @@ export function linksOf(c: JoinContext, equality: Expression): Link[] {
   ]
 }
 
+const isEqualByBytes = (e: Expression): boolean => (collationOf(e) ?? C_COLLATION) === C_COLLATION
+
 /** `from op value` as `to op value`; undefined for other conditions. */
 function askedOf(c: JoinContext, e: Expression, { equality, from, to }: Link): Expression | undefined {
   if (e.kind !== 'call' && e.kind !== 'any-array') return undefined
@@ -132,6 +136,8 @@ function askedOf(c: JoinContext, e: Expression, { equality, from, to }: Link): E
   if (at < 0 || strategyOf(c, e)?.family !== strategyOf(c, equality)!.family) return undefined
   const value = args[1 - at]!
   if (relationsIn(value).size > 0 || isVolatile(c.level, value) || value.collation !== undefined) return undefined
+  const isByteEquality = strategyOf(c, e)!.strategy === EQUAL && isEqualByBytes(value)
+  if (collationOf(from) !== collationOf(to) && !isByteEquality) return undefined
   if (e.kind === 'any-array') return at === 0 && from.type === to.type ? { ...e, left: to } : undefined
   return withOperands(c, e, args.with(at, to))
 }
