@@ -13,8 +13,8 @@ export interface Origin {
   readonly source?: string
   /** Packages to unpack. */
   readonly unpacked?: readonly string[]
-  /** Instead, a package of conda-forge with its version, for which micromamba has to be there. */
-  readonly conda?: string
+  /** Instead, packages of conda-forge with their versions, for which micromamba has to be there. */
+  readonly conda?: readonly string[]
 }
 
 const RELEASE = 'bookworm'
@@ -52,12 +52,12 @@ function install(needs: readonly string[]): void {
 }
 
 /** An environment cannot be moved, so a file says that it is whole. */
-function fromConda(cache: string, name: string): string {
-  const folder = join(cache, 'packages', name.replace('=', '-'))
+function fromConda(cache: string, names: readonly string[]): string {
+  const folder = join(cache, 'packages', names[0]!.replace('=', '-'))
   const mark = join(folder, 'whole')
   if (existsSync(mark)) return folder
   rmSync(folder, { recursive: true, force: true })
-  run('/', 'micromamba', 'create', '--yes', '--prefix', folder, '--channel', 'conda-forge', name)
+  run('/', 'micromamba', 'create', '--yes', '--prefix', folder, '--channel', 'conda-forge', ...names)
   writeFileSync(mark, '')
   return folder
 }

@@ -26,7 +26,7 @@ const REDMINE_GEMS =
   'actionpack-xml-parser addressable bundler csv mail marcel mini-mime mocha net-ldap rails rbpdf request-store roadie-rails rotp rouge rqrcode zip'
 const TRYTON_MODULES = 'dateutil defusedxml genshi lxml passlib pkg-resources polib relatorio sql werkzeug wrapt'
 /** This build has the TPC's generators and queries in it. */
-const DUCKDB = 'python-duckdb=1.0.0'
+const DUCKDB = ['python-duckdb=1.0.0']
 const PYTHON = ['python3-psycopg2']
 
 export const SUITES: readonly Suite[] = [
@@ -129,6 +129,20 @@ export const SUITES: readonly Suite[] = [
     needs: [...PYTHON, ...TRYTON_MODULES.split(' ').map((name) => `python3-${name}`)],
     source: 'tryton-server',
     read: unittest,
+  },
+  {
+    name: 'prefect',
+    what: 'Prefect 3.6: all migrations up and down, its API over 10,000 runs',
+    needs: [],
+    conda: ['prefect=3.6.23', 'sqlalchemy=2.0'],
+    read: checks,
+  },
+  {
+    name: 'mlflow',
+    what: 'MLflow 3.10: all migrations, searches and charts',
+    needs: [],
+    conda: ['mlflow-skinny=3.10.1', 'python=3.12', 'sqlalchemy=2.0', 'alembic', 'psycopg2', 'pandas', 'flask'],
+    read: checks,
   },
   { name: 'sysbench', what: 'benchmark, 1.0.20, with a seed', needs: ['sysbench'], read: checks },
   { name: 'tpc-h', what: 'benchmark: 22 queries at scale 0.02', needs: [], conda: DUCKDB, read: checks },
