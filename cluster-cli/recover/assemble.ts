@@ -20,17 +20,21 @@ import { NEWEST } from '../../storage/router/far/reads.ts'
 import { noteKeyOf, readNote } from '../../storage/router/service.ts'
 import { syncFolder } from '../backup/archive.ts'
 import { clearSpan, putRows } from '../backup/rest.ts'
-import { type Choice, choose } from './choice.ts'
+import { type Choice, choose, hasGap, partsOf } from './choice.ts'
 import { identityOf, openSurvivor, type Survivor } from './survivor.ts'
 
 export interface Recovered {
   readonly entry: RangeEntry
-  /** The name of the node that it is from. Undefined: it is gone. */
-  readonly from: string | undefined
+  /** The names of the nodes that it is from. */
+  readonly from: readonly string[]
+  /** Nobody had some of its keys, or any. */
+  readonly hasGap: boolean
   /** No answered commit can be missing. */
   readonly isComplete: boolean
   /** The timestamp of its newest row; 0 where it has none. */
   readonly newest: number
+  /** It is made of copies of different ages. */
+  readonly isPatched: boolean
 }
 
 const PAGE_ROWS = 4096
@@ -80,9 +84,22 @@ async function fill(base: Survivor, survivors: readonly Survivor[]): Promise<rea
   for (const entry of readDirectory(engine).ranges) {
     const choice = choose(entry, offers)
     if (choice.giver !== base) await replace(engine, choice)
+    const parts = choice.giver === undefined ? partsOf(entry, offers.slice(1)) : []
+    for (const part of parts) {
+      await clearSpan(engine, part)
+      await copyRows(part.giver.engine, part, engine)
+    }
+    const givers = new Set(choice.giver === undefined ? parts.map(({ giver }) => giver) : [choice.giver])
     const spans = entry.id === SYSTEM_RANGE ? VERSIONED_SPANS.filter(({ from }) => from !== TABLES.from) : [entry]
     const newest = Math.max(...spans.map((span) => newestIn(engine, span)))
-    ranges.push({ entry, from: choice.giver?.identity.name, isComplete: choice.isComplete, newest })
+    ranges.push({
+      entry,
+      from: [...givers].map(({ identity }) => identity.name),
+      hasGap: choice.giver === undefined && hasGap(entry, parts),
+      isComplete: choice.isComplete,
+      newest,
+      isPatched: parts.length > 0,
+    })
   }
   const batch = engine.createBatch()
   putWhole(batch, engine)
@@ -105,7 +122,12 @@ async function replace(engine: Engine, { entry, giver, isOwn }: Choice<Survivor>
   for (const [key] of engine.scanRaw('raft', from, to)) batch.deleteRaw('raft', key)
   if (isOwn) for (const [key, value] of giver!.engine.scanRaw('raft', from, to)) batch.putRaw('raft', key, value)
   await engine.write(batch, 'buffered')
-  for (const rows of giver === undefined ? [] : versionsIn(giver.engine, entry)) {
+  if (giver !== undefined) await copyRows(giver.engine, entry, engine)
+}
+
+async function copyRows(source: Engine, span: KeySpan, engine: Engine): Promise<void> {
+  const batch = engine.createBatch()
+  for (const rows of versionsIn(source, span)) {
     batch.clear()
     putRows(batch, rows)
     await engine.write(batch, 'buffered')

@@ -14,7 +14,7 @@ export interface Offer {
 
 export interface Choice<T> {
   readonly entry: RangeEntry
-  /** Undefined: the range is gone. */
+  /** Undefined: nobody has all of its keys. */
   readonly giver: T | undefined
   /** The giver's copy is of this very range, not of one that had its keys before. */
   readonly isOwn: boolean
@@ -37,6 +37,29 @@ export function choose<T extends Offer>(entry: RangeEntry, offers: readonly T[])
   const isComplete = ![...best.copy.log!.voters, ...holders].some(mayHaveAgreed)
   return { entry, giver: best.giver, isOwn: true, isComplete }
 }
+
+export interface Part<T> extends KeySpan {
+  readonly giver: T
+}
+
+/** For a range without a giver: what those have of it who left before it was merged. Newer parts come later. */
+export function partsOf<T extends Offer>({ from, to }: KeySpan, offers: readonly T[]): readonly Part<T>[] {
+  return offers
+    .flatMap((giver) => giver.copies.map((copy) => ({ giver, copy })))
+    .sort((a, b) => newerFirst(b.copy, a.copy))
+    .map(({ giver, copy: { entry } }) => ({
+      giver,
+      from: entry.from > from ? entry.from : from,
+      to: entry.to < to ? entry.to : to,
+    }))
+    .filter((part) => part.from < part.to)
+}
+
+/** Whether some of the span's keys are in none of the parts. */
+export const hasGap = (span: KeySpan, parts: readonly KeySpan[]): boolean =>
+  [span.from, ...parts.map(({ to }) => to)].some(
+    (key) => key < span.to && !parts.some(({ from, to }) => from <= key && key < to),
+  )
 
 const covers = (outer: KeySpan, { from, to }: KeySpan): boolean => outer.from <= from && outer.to >= to
 

@@ -19,6 +19,8 @@ const UNHINDERED = 'set default_transaction_read_only = off; set statement_timeo
 const TABLES = `select c.relfilenode as storage, pg_catalog.format('%I.%I', n.nspname, c.relname) as name, c.relhasindex as "isIndexed"
   from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'm') and c.oid >= 16384 and c.relpersistence <> 't' order by 2`
+const INDEXES =
+  'select indexrelid as oid, indexrelid::regclass::text as name from pg_index where indrelid = $1::text::regclass order by 1'
 
 interface Table {
   readonly storage: number
@@ -44,13 +46,24 @@ export async function mendAndReport(store: string, ranges: readonly Recovered[])
         const { from, to } = tableSpan(oid, storage)
         const own = ranges.filter(({ entry }) => entry.from < to && entry.to > from)
         for (const range of own) names.get(range)!.push(`${datname}.${name}`)
-        if (isIndexed && own.length > 1 && own.some(({ isComplete }) => !isComplete))
-          await database.execute(`reindex table ${name}`).catch((error: unknown) => {
-            troubles.push(`the indexes of ${datname}.${name} could not be built anew: ${explained(error)}`)
-          })
+        const isMixed = own.some(({ isComplete, isPatched }) => isPatched || (!isComplete && own.length > 1))
+        if (isIndexed && isMixed) troubles.push(...(await rebuildIndexes(database, datname, name)))
       }
     })
   return [...printed(names), ...troubles].join('\n')
+}
+
+/** One that fails, as where two rows now have one unique value, is out of step with the rows: no query may read it. Gives those. */
+async function rebuildIndexes(database: Database, databaseName: string, table: string): Promise<readonly string[]> {
+  const troubles: string[] = []
+  for (const { oid, name } of await database.query<{ oid: number; name: string }>(INDEXES, [table]))
+    await database.execute(`reindex index ${name}`).catch(async (error: unknown) => {
+      await database.execute(`update pg_catalog.pg_index set indisvalid = false where indexrelid = ${oid}`)
+      troubles.push(
+        `index ${name} of ${databaseName}.${table} could not be built anew, and is INVALID until you mend the rows and REINDEX it: ${explained(error)}`,
+      )
+    })
+  return troubles
 }
 
 async function within<T>(store: string, name: string, work: (database: Database) => Promise<T>): Promise<T> {
@@ -62,16 +75,19 @@ async function within<T>(store: string, name: string, work: (database: Database)
 function printed(names: ReadonlyMap<Recovered, readonly string[]>): readonly string[] {
   const ranges = [...names.keys()]
   const hurt = ranges.filter(({ isComplete }) => !isComplete)
-  const gone = hurt.filter(({ from }) => from === undefined).length
+  const gone = hurt.filter(({ hasGap }) => hasGap).length
   const rows = hurt.map((range) => {
-    const { entry, from, newest } = range
-    const since = newest === 0 ? 'its last commits' : `commits after ${showTime(millisecondsOf(timestamp(newest)))}`
+    const { entry, from, newest, hasGap, isPatched } = range
+    const since =
+      newest === 0 || isPatched ? 'its last commits' : `commits after ${showTime(millisecondsOf(timestamp(newest)))}`
     const tables = entry.id === SYSTEM_RANGE ? 'the catalog and the sequences' : names.get(range)!.join(', ')
-    return [`${entry.id}`, entry.label ?? '', from ?? '', from === undefined ? 'GONE' : `may lack ${since}`, tables]
+    const state = !hasGap ? `may lack ${since}` : isPatched ? 'PARTLY GONE' : 'GONE'
+    return [`${entry.id}`, entry.label ?? '', from.join(', '), state, tables]
   })
   return [
     `${ranges.length} ranges: ${ranges.length - hurt.length} complete, ${hurt.length - gone} may lack their last commits, ${gone} gone`,
     printTable([['RANGE', 'START_KEY', 'FROM', 'STATE', 'HOLDS'], ...rows]),
     'A transaction over several ranges may be there in part: check foreign keys, and sequences against their columns.',
+    'A table that was rewritten since (ALTER TABLE) may be empty: recover the older folder by itself for its earlier rows.',
   ]
 }

@@ -33,6 +33,7 @@ interface Editing {
 
 const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
   'pg_index.indisready': { keys: ['indexrelid'], type: 'bool', apply: keepIndexes },
+  'pg_index.indisvalid': { keys: ['indrelid', 'indexrelid'], type: 'bool', apply: invalidateIndexes },
   'pg_attribute.atttypmod': { keys: ['attrelid', 'attnum'], type: 'int4', apply: setLengths },
   'pg_attribute.attidentity': { keys: ['attrelid', 'attnum'], type: 'char', apply: makeIdentities },
   'pg_depend.deptype': { keys: ['classid', 'objid', 'refclassid', 'deptype'], type: 'char', apply: bindSequences },
@@ -81,6 +82,19 @@ async function edit(ddl: Ddl, node: UpdateStmt & DeleteStmt, others: readonly No
 /** It is set to false to spare a large UPDATE the work, and REINDEX follows: indexes that were kept up give the same in the end. */
 function keepIndexes(ddl: Ddl, rows: readonly Row[]): void {
   if (rows.some(([, isReady]) => isReady === false)) notice(ddl, 'indexes stay ready, and are kept up to date')
+}
+
+/** Queries read them no longer. Only REINDEX can tell that one is whole again. */
+async function invalidateIndexes(ddl: Ddl, rows: readonly Row[]): Promise<void> {
+  for (const [tableOid, oid, isValid] of rows as readonly (readonly [Oid, Oid, boolean])[]) {
+    const table = await tableToEdit(ddl, tableOid)
+    const row = current(ddl, oid)
+    if (row.index!.valid === isValid) continue
+    if (isValid) throw notSupported('setting indisvalid to true', { hint: 'Use REINDEX.' })
+    if (row.index!.clustered || table.partitioning !== undefined)
+      throw notSupported("changing indisvalid of a primary key, or of a partitioned table's index")
+    update(ddl, { ...row, index: { ...row.index!, valid: false } })
+  }
 }
 
 /** The four bytes of PostgreSQL's header, and varchar's limits. */

@@ -3,6 +3,7 @@ import type { Node, RangeVar } from '@pgsql/types'
 
 const EDITS = [
   'pg_index.indisready',
+  'pg_index.indisvalid',
   'pg_attribute.atttypmod',
   'pg_attribute.attidentity',
   'pg_depend.deptype',

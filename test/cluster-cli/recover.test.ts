@@ -1,0 +1,66 @@
+/** Recovery from copies of different ages. With whole clusters: ranges/far.test.ts. */
+
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { hasGap, partsOf } from '../../cluster-cli/recover/choice.ts'
+import { mendAndReport } from '../../cluster-cli/recover/report.ts'
+import { Database } from '../../server/library/alopex.ts'
+import { key } from '../../storage/keys/brand.ts'
+import { TABLES } from '../../storage/keys/map.ts'
+
+test('a merged range is put together from its former parts, the newest last', () => {
+  const copy = (id: number, from: string, to: string, index: number) =>
+    ({ entry: { id, from, to }, log: { last: { term: 1, index } } }) as never
+  const first = { identity: { id: 1 }, copies: [copy(2, 'a', 'd', 9), copy(3, 'd', 'f', 9), copy(5, 'k', 'z', 1)] }
+  const second = { identity: { id: 2 }, copies: [copy(3, 'd', 'f', 4), copy(4, 'f', 'k', 4)] }
+  const merged = { from: key('c'), to: key('k') }
+  expect(partsOf(merged, [first, second])).toEqual([
+    { giver: first, from: 'c', to: 'd' },
+    { giver: second, from: 'd', to: 'f' },
+    { giver: first, from: 'd', to: 'f' },
+    { giver: second, from: 'f', to: 'k' },
+  ])
+  expect([[first, second], [first], [second], []].map((offers) => hasGap(merged, partsOf(merged, offers)))).toEqual([
+    false,
+    true,
+    true,
+    true,
+  ])
+})
+
+test('no query reads a stale index, although a unique one cannot be built anew', async () => {
+  const store = mkdtempSync(join(tmpdir(), 'alopex-recover-'))
+  onTestFinished(() => rmSync(store, { recursive: true }))
+  const meaning = (body: string) =>
+    `create or replace function f(n int) returns int immutable language plpgsql as 'begin return ${body}; end'`
+  const before = await Database.open(store)
+  await before.execute(`${meaning('n')}; create table "U" (id int primary key, a int, b int);
+    insert into "U" values (1, 1, 1), (2, 2, 2); create unique index on_a on "U" (f(a)); create index on "U" (f(b)); ${meaning('0')}`)
+  await before.close()
+  const range = {
+    entry: { id: 2, ...TABLES } as never,
+    from: ['a'],
+    hasGap: true,
+    isComplete: false,
+    isPatched: true,
+    newest: 0,
+  }
+  expect(await mendAndReport(store, [range])).toMatch(/PARTLY GONE.*index on_a .* INVALID/s)
+
+  const db = await Database.open(store)
+  onTestFinished(() => db.close())
+  const invalid = () => db.query('select indexrelid::regclass::text as name from pg_index where not indisvalid')
+  expect(await invalid()).toEqual([{ name: 'on_a' }])
+  for (const column of ['a', 'b']) expect(await db.query(`select id from "U" where f(${column}) = 0`)).toHaveLength(2)
+  for (const [value, which] of [
+    [true, 'not indisvalid'],
+    [false, `indexrelid = '"U_pkey"'::regclass`],
+  ])
+    await expect(db.execute(`update pg_index set indisvalid = ${value} where ${which}`)).rejects.toMatchObject({
+      code: '0A000',
+    })
+  await db.execute('delete from "U" where id = 2; reindex index on_a')
+  expect(await invalid()).toEqual([])
+})
