@@ -84,12 +84,12 @@ async function fill(base: Survivor, survivors: readonly Survivor[]): Promise<rea
   for (const entry of readDirectory(engine).ranges) {
     const choice = choose(entry, offers)
     if (choice.giver !== base) await replace(engine, choice)
-    const parts = choice.giver === undefined ? partsOf(entry, offers.slice(1)) : []
+    const parts = choice.isOwn ? [] : partsOf(entry, offers)
     for (const part of parts) {
       await clearSpan(engine, part)
       await copyRows(part.giver.engine, part, engine)
     }
-    const givers = new Set(choice.giver === undefined ? parts.map(({ giver }) => giver) : [choice.giver])
+    const givers = new Set([choice, ...parts].flatMap(({ giver }) => giver ?? []))
     const spans = entry.id === SYSTEM_RANGE ? VERSIONED_SPANS.filter(({ from }) => from !== TABLES.from) : [entry]
     const newest = Math.max(...spans.map((span) => newestIn(engine, span)))
     ranges.push({

@@ -42,11 +42,16 @@ export interface Part<T> extends KeySpan {
   readonly giver: T
 }
 
-/** For a range without a giver: what those have of it who left before it was merged. Newer parts come later. */
+/** What those have of a range who left before it was merged, where that is newer than any copy of all of it. Newer parts come later. */
 export function partsOf<T extends Offer>({ from, to }: KeySpan, offers: readonly T[]): readonly Part<T>[] {
-  return offers
+  const all = offers
     .flatMap((giver) => giver.copies.map((copy) => ({ giver, copy })))
     .sort((a, b) => newerFirst(b.copy, a.copy))
+  const whole = all.findLastIndex(({ copy }) => covers(copy.entry, { from, to }))
+  // Without a log its age is not known.
+  if (whole >= 0 && all[whole]!.copy.log === undefined) return []
+  return all
+    .slice(whole + 1)
     .map(({ giver, copy: { entry } }) => ({
       giver,
       from: entry.from > from ? entry.from : from,

@@ -22,6 +22,9 @@ test('a merged range is put together from its former parts, the newest last', ()
     { giver: first, from: 'd', to: 'f' },
     { giver: second, from: 'f', to: 'k' },
   ])
+  const whole = (id: number) => ({ identity: { id: 3 }, copies: [copy(id, 'a', 'z', 1)] })
+  expect(partsOf(merged, [whole(1), second])).toEqual(partsOf(merged, [second]))
+  expect(partsOf(merged, [whole(6), second])).toEqual([])
   expect([[first, second], [first], [second], []].map((offers) => hasGap(merged, partsOf(merged, offers)))).toEqual([
     false,
     true,
