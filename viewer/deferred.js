@@ -29,6 +29,7 @@ const DEFERRED = [
   'sql/executor/scan/passing-index.ts',
   'sql/executor/scan/sample.ts',
   'sql/executor/set-op.ts',
+  'sql/executor/small/',
   'sql/executor/sort/group-top.ts',
   'sql/planner/explain/',
   'sql/planner/modify.ts',

@@ -59,7 +59,8 @@ export function chooseMode(plan: Plan, repeated: boolean): CompileEnv['mode'] {
 
 export function compilePlan(plan: Plan, env: CompileEnv): Operator {
   if (env.isObserved === undefined) return compilePlan(plan, { ...env, isObserved: observesItself(plan, env.catalog) })
-  if (isSmall(plan, env)) return compileSmall(plan, env, (usual) => compilePlan(plan, usual))
+  if (env.isRescanned === true && isSmall(plan, env))
+    return compileSmall(plan, env, (usual) => compilePlan(plan, usual))
   return watched(plan, isWorthKeeping(plan, env) ? compileKept(plan, env, compileNode) : compileNode(plan, env))
 }
 

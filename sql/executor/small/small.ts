@@ -27,8 +27,7 @@ import { compileChain, isChain } from './chain.ts'
 /** After a run that was given up, so many go straight to the operators. */
 const SKIPPED_RUNS = 16
 
-export const isSmall = (plan: Plan, env: CompileEnv): boolean =>
-  env.isRescanned === true && isChain(plan) && isPure(plan, env)
+export const isSmall = (plan: Plan, env: CompileEnv): boolean => isChain(plan) && isPure(plan, env)
 
 /** `operators` compiles the plan in the usual way. */
 export function compileSmall(plan: Plan, env: CompileEnv, operators: (env: CompileEnv) => Operator): Operator {
