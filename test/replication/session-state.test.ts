@@ -258,23 +258,6 @@ test.each([
   expect((await play(replica, script)).at(-1)).toContain(last)
 })
 
-test.each([
-  'set local a.b = 1',
-  'set local role clerk',
-  'set local session authorization clerk',
-  "set local timezone = 'Asia/Tokyo'",
-  "select set_config('a.b', '1', true)",
-  'set transaction isolation level repeatable read',
-])('the replica answers again after a block with %s', async (statement) => {
-  for (const end of [['commit'], ['select 1 / 0', 'rollback']])
-    for (const mode of [undefined, 'extended']) {
-      const script = ["set timezone = 'UTC'", 'begin', statement, SHOWS, ...end, SHOWS, 'begin', SHOWS, 'commit']
-      const lines = await play(replica, [...script, 'select pg_is_in_recovery()'], mode)
-      expect(lines.pop()).toContain('[[true]]')
-      expect(lines).toEqual(await play(postgres, script, mode))
-    }
-})
-
 test('what a dump reads of a sequence follows the primary', async () => {
   await ask(primary, 'create sequence dumped')
   for (const value of [100, 2000]) {

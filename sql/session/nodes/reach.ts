@@ -15,7 +15,7 @@ export interface Reach {
   readonly readsSequence: boolean
   /** The session is another one afterwards. */
   readonly leavesState: boolean
-  /** A SET that may outlast its transaction: its effect is wanted wherever the next statement runs. */
+  /** SET: its effect is wanted wherever the next statement runs. */
   readonly sets: boolean
   /** Any node that has the data can answer it. */
   readonly isQuery: boolean
@@ -239,9 +239,9 @@ function read(name: string, catalog: Catalog | undefined, found: Found): void {
 function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undefined, found: Found): void {
   const last = funcname.at(-1) as { readonly String?: { readonly sval?: string } } | undefined
   const name = last?.String?.sval ?? ''
-  if (SETTERS.test(name) && booleanOf(args[2]) !== true) found.sets = true
+  if (SETTERS.test(name)) found.sets = true
   // It holds to the end of its transaction, in which a write may follow.
-  if (name === 'set_config' && booleanOf(args[2]) !== false) found.isForPrimary = true
+  if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
   if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
   if (isOwn(name, catalog)) found.isOwn = true
   if (name === 'pg_sequence_last_value') found.readsSequence = true
@@ -249,9 +249,8 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undef
   if (isShared(name, catalog)) found.movesBlock = true
 }
 
-/** Of the constants TRUE and FALSE. */
-const booleanOf = (node: Node | undefined): boolean | undefined =>
-  node !== undefined && 'A_Const' in node ? node.A_Const.boolval && node.A_Const.boolval.boolval === true : undefined
+const isFalse = (node: Node | undefined): boolean =>
+  node !== undefined && 'A_Const' in node && node.A_Const.boolval !== undefined && node.A_Const.boolval.boolval !== true
 
 const isShared = (name: string, catalog: Catalog | undefined): boolean =>
   SHARED_FUNCTIONS.test(name) || holdsShared(bodiesOf(name, catalog), catalog)
@@ -379,8 +378,8 @@ function partsOf(view: RelationRow): ViewParts {
 
 function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
   const [tag, body] = Object.entries(node)[0]!
+  if (SETS.has(tag)) found.sets = true
   if ('VariableSetStmt' in node && node.VariableSetStmt.is_local === true) found.isForPrimary = true
-  else if (SETS.has(tag) && !setsTransaction(node)) found.sets = true
   if (LEAVES_STATE.has(tag) || ('VariableSetStmt' in node && node.VariableSetStmt.name === 'seed'))
     found.leavesState = true
   if ('DeclareCursorStmt' in node && ((node.DeclareCursorStmt.options ?? 0) & WITH_HOLD) !== 0) found.leavesState = true
