@@ -20,6 +20,7 @@ import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
 import { ConfigError } from '../../config/config.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
+import { cancelRequest } from '../../pgwire/startup-packet.ts'
 import type { TlsFiles } from '../../pgwire/tls-channel.ts'
 import { pumpIsBuilt } from '../../socket-pump.ts'
 import { addressOf } from '../members/contact.ts'
@@ -185,13 +186,11 @@ function parametersOf({ user, pid, databaseOid, settings, defaults }: Call): rea
 }
 
 function sendCancel({ host, port }: Address, pid: number, secret: number): void {
-  const request = Buffer.alloc(16)
-  for (const [at, value] of [16, CANCEL_REQUEST, pid, secret].entries()) request.writeInt32BE(value, at * 4)
+  const request = cancelRequest(pid, secret)
   const socket = openSocket({ host, port }, () => socket.end(request))
   socket.on('error', () => {}) // what is to be cancelled ends with its node
 }
 const APPLICATION = 'alopex replica'
-const CANCEL_REQUEST = 80_877_102
 
 async function roleOf(client: pg.Client): Promise<Call['role']> {
   const { rows } = await client.query<{ is_replica: boolean }>('select pg_catalog.pg_is_in_recovery() as is_replica')
