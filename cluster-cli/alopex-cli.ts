@@ -185,7 +185,7 @@ function commands(): Command {
       if (folder === undefined || data === undefined || places.length > 0)
         throw new BackupError('say where the backups are, and where the data folder is to be: restore FOLDER DATA')
       const archive = new Archive(folder)
-      const start = `If its original still runs sagas or subscriptions, it needs -c alopex.resume_work=off.\nStart it with: alopex-server --data ${quoted(data)}`
+      const start = `If its original still runs subscriptions, it needs -c alopex.resume_work=off.\nStart it with: alopex-server --data ${quoted(data)}`
       const moment = options.at
       if (moment !== undefined) {
         const { restoreAt } = await import('./backup/restore-at.ts')

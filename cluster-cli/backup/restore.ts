@@ -6,8 +6,11 @@
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
+import { systemFileOf } from '../../server/config/config.ts'
+import { alterSetting } from '../../server/config/system-file.ts'
 import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
+import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 import { reachOf } from './changes.ts'
@@ -77,6 +80,7 @@ export async function restoreBackup(
     if (rest !== undefined)
       await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
     await finish?.(coming)
+    alterSetting(systemFileOf(coming), HOLD_SAGAS_BEFORE, new Date().toISOString())
     await (there === undefined ? rename(coming, target) : moveEntries(coming, target))
     await syncFolder(parent)
   } catch (error) {

@@ -10,6 +10,7 @@
  * a tombstone too, which also keeps the step out if it is still on its way.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import type { Link } from '../doors/link.ts'
 import { type Caller, withSettings } from '../doors/pool.ts'
 import type { Log } from '../monitoring/log.ts'
@@ -30,6 +31,10 @@ const OF_WORKER = { ...IMPATIENT, session_replication_role: 'replica' }
 const OF_RUN = { idle_session_timeout: '0' }
 const LOOK_AGAIN_MS = 50
 const TOMBSTONE = 2
+/** One that is being undone has been decided, so a restored copy may finish it. */
+const UNFINISHED = `select id, number, state <> 'compensating' and pg_catalog.to_timestamp(created_at_ms / 1000.0)
+    < nullif(pg_catalog.current_setting('${HOLD_SAGAS_BEFORE}'), '')::pg_catalog.timestamptz as is_held
+  from alopex.sagas where completed_at_ms is null and number > $1 order by number limit ${PAGE}`
 
 interface Step extends Target {
   readonly step_id: number
@@ -53,6 +58,8 @@ export class Sagas {
   readonly #waiting = new Map<string, { readonly caller: Caller; readonly id: string }>()
   /** By database: the number at which the last full page ended. */
   readonly #lastSeen = new Map<string, string>()
+  /** The databases of whose held sagas the log has told. */
+  readonly #holding = new Set<string>()
   /** How many are running that a client waits for. */
   #awaited = 0
   #isLooking = false
@@ -112,9 +119,12 @@ export class Sagas {
       if (this.#waiting.size + PAGE > WAITING_MAX) break
       const caller = { user: owner, database, address: undefined, application: 'alopex sagas', settings: OF_WORKER }
       try {
-        const sql = `select id, number from alopex.sagas where completed_at_ms is null and number > $1 order by number limit ${PAGE}`
-        const rows = await this.#inSession(caller, (link) => link.rows(sql, [this.#lastSeen.get(database) ?? '0']))
-        for (const [id] of rows) this.finishLater(caller, id!)
+        const rows = await this.#inSession(caller, (link) =>
+          link.rows(UNFINISHED, [this.#lastSeen.get(database) ?? '0']),
+        )
+        for (const [id, , isHeld] of rows)
+          if (isHeld === 't') this.#tellOfHeld(database)
+          else this.finishLater(caller, id!)
         if (rows.length === PAGE) this.#lastSeen.set(database, rows.at(-1)![1]!)
         else this.#lastSeen.delete(database)
       } catch (error) {
@@ -122,6 +132,14 @@ export class Sagas {
       }
     }
     this.#isLooking = false
+  }
+
+  #tellOfHeld(database: string): void {
+    if (this.#holding.has(database)) return
+    this.#holding.add(database)
+    this.#log.warn(
+      `unfinished sagas from the backup are held in "${database}": its server may have ended them since. If that server is gone, delete the ended ones from alopex.sagas, then ALTER SYSTEM RESET ${HOLD_SAGAS_BEFORE} and reload`,
+    )
   }
 
   /** Not once a second. */

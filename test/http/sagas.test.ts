@@ -1,12 +1,18 @@
 /** Sagas between two servers, with a relay of the test's own in front of one, which holds requests back or loses their answers. */
 import { once } from 'node:events'
+import { mkdtempSync, rmSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { json as readJson } from 'node:stream/consumers'
 import { decode, ExtData, encode } from '@msgpack/msgpack'
 import fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
+import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { deliver } from '../../server/sagas/deliver.ts'
 import { payloadOf } from '../../server/sagas/payload.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
@@ -177,6 +183,33 @@ test('a copy can be told to leave unfinished sagas alone', async () => {
   expect(await sql(second, 'select state from alopex.sagas')).toEqual([['pending']])
   await alter('reset alopex.resume_work')
   await expect.poll(() => sql(second, 'select state from alopex.sagas')).toEqual([['committed']])
+})
+
+test('a restored copy holds the sagas of its backup, and runs its own', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-sagas-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const original = await startAlopex({ args: ['-c', 'alopex.resume_work=off'] })
+  onTestFinished(() => original.dispose())
+  const begin = `select alopex.saga_start('${JSON.stringify([step(urlOf(first))])}')`
+  await sql(original, "alter system set work_mem = '5MB'")
+  await sql(
+    original,
+    `select alopex_enable('sagas'); ${begin}; update alopex.sagas set state = 'compensating'; ${begin}`,
+  )
+  const archive = new Archive(join(folder, 'backups'))
+  await takeBackup(archive, { host: original.host, port: original.port, user: 'postgres' })
+  await restoreBackup(archive, undefined, join(folder, 'data'))
+
+  const copy = await startAlopex({ folder: join(folder, 'data') })
+  onTestFinished(() => copy.dispose())
+  const states = async () => (await sql(copy, 'select state from alopex.sagas order by number')).flat()
+  await sql(copy, begin)
+  await expect.poll(states).toEqual(['compensated', 'pending', 'committed'])
+  expect(copy.said).toContain('unfinished sagas from the backup are held')
+  expect(await sql(copy, 'show work_mem')).toEqual([['5MB']])
+  await sql(copy, 'alter system reset alopex.hold_sagas_before')
+  await sql(copy, 'select pg_reload_conf()')
+  await expect.poll(states).toEqual(['compensated', 'committed', 'committed'])
 })
 
 test('what is no saga is refused, and so is whoever may not run one', async () => {

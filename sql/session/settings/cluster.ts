@@ -16,6 +16,8 @@ export const MOVING = 'moving'
 
 /** Off in a restored copy, whose sagas and subscriptions are still its original's. */
 export const RESUME_WORK = 'alopex.resume_work'
+/** A restore sets it: the original may have ended those sagas since, either way. */
+export const HOLD_SAGAS_BEFORE = 'alopex.hold_sagas_before'
 
 export const KV_SHARDS = 'alopex.kv_shards'
 /** Each is a range, and a cluster has room for few. */
@@ -103,6 +105,9 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
   ownParameter(SHARDING.rangeWrites, 'integer', '2500', 'Sets the writes a second above which a range is split.', {
     min: 10,
     max: 2147483647,
+    context: 'sighup',
+  }),
+  ownParameter(HOLD_SAGAS_BEFORE, 'string', '', 'Holds the undecided sagas that were begun before this time.', {
     context: 'sighup',
   }),
   ownParameter(RESUME_WORK, 'bool', 'on', 'Runs the subscriptions and unfinished sagas that the store holds.', {
