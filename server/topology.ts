@@ -187,6 +187,9 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     network,
     region: config.region,
     clusterPort: config.clusterPort,
+    clientPorts: [config.port, config.httpPort, config.grpcPort, config.metricsPort].filter(
+      (each) => typeof each === 'number',
+    ),
     token: config.token,
     keys: config.tlsCa === undefined ? undefined : readTls(config),
     primary: config.mode === 'primary' ? undefined : config.primary,

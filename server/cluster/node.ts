@@ -53,6 +53,7 @@ import {
   replicasOf,
   runsAhead,
 } from './members/policy.ts'
+import { freePortApartFrom } from './members/port.ts'
 import { Promotions } from './members/promotion.ts'
 import { type Card, firstPidOf, Roster } from './members/roster.ts'
 import type { NodeOptions, NodeState } from './options.ts'
@@ -268,10 +269,11 @@ export class Node implements Cluster {
   }
 
   async #enter(founds: boolean, snapshot: Snapshot | undefined): Promise<void> {
-    const { folder, network, clusterPort, address, isProgram } = this.#options
+    const { folder, network, clusterPort, clientPorts, address, isProgram } = this.#options
     const wanted = clusterPort ?? this.#state.identity.port
     try {
-      const port = await this.#mesh.listen({ host: network?.listen, port: wanted })
+      const host = network?.listen
+      const port = await this.#mesh.listen({ host, port: wanted || (await freePortApartFrom(clientPorts, host)) })
       this.#state.identity = {
         ...this.#state.identity,
         port,

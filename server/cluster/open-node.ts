@@ -10,6 +10,7 @@ import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { ConfigError } from '../config/config.ts'
 import { type Identity, readIdentity } from './members/identity.ts'
+import { freePortApartFrom } from './members/port.ts'
 import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
 import type { Running } from './serving.ts'
@@ -69,7 +70,8 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   if (identity === undefined && primary !== undefined) {
     if (existsSync(folder) && readdirSync(folder).length > 0)
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
-    const newcomer = { ...newcomerOf(options, name), takesSystem: true as const }
+    const port = options.clusterPort ?? (await freePortApartFrom(options.clientPorts))
+    const newcomer = { ...newcomerOf(options, name), port, takesSystem: true as const }
     try {
       joined = await joinCluster(primary, newcomer, folder, token ?? options.keys)
       identity = joined.identity

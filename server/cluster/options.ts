@@ -28,6 +28,8 @@ export interface NodeOptions {
   readonly region: string | undefined
   /** undefined: any free one, and then always that. */
   readonly clusterPort: number | undefined
+  /** Those named for SQL, HTTP, gRPC and metrics. */
+  readonly clientPorts: readonly number[]
   /** Lets a new replica in. */
   readonly token: string | undefined
   /** With an authority's certificate, a node needs no token. */

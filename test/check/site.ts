@@ -20,8 +20,8 @@ const COMMAND_MS_MAX = 180_000
 const DOORS = ['--port', '--http-port', '--grpc-port']
 /** Between nodes: `replication enable` takes the ports above its primary's. */
 const PORTS_PER_NODE = 10
-/** Below those that the kernel hands out: it might give a door's port to another socket before the node listens there. */
-const OWN_PORTS = { from: 10_000, to: 32_000 }
+/** Above those of `freePort`, and below those that the kernel hands out: it might give a door's port to another socket before the node listens there. */
+const OWN_PORTS = { from: 24_000, to: 32_000 }
 
 export class Site {
   readonly folder: string

@@ -60,7 +60,7 @@ test('a copy goes from a replica to its primary, also after a switchover', PATIE
     // Nothing else ends it.
     if (said.filter((each) => each.startsWith('every commit')).length === 2) throw new Error('enough')
   })
-  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await expect.poll(() => said.at(-1)).toMatch(/^every commit/)
   await switchOver(first.connection, undefined)
   await expect(ended).rejects.toThrow('enough')
 })
@@ -76,7 +76,7 @@ test('a copy that comes back to a former primary takes a backup, and --keep leav
     (error) => error,
   )
   const untilBegun = (times: number) =>
-    expect.poll(() => said.filter((line) => line.startsWith('every commit')).length, PATIENT).toBe(times)
+    expect.poll(() => said.filter((line) => line.startsWith('every commit')).length).toBe(times)
   /** Gives a time after the commit, once the changes of the newest backup reach it. */
   const insert = async (node: typeof first, n: number) => {
     await ask(node.server, `insert into t values (${n})`)
@@ -144,7 +144,7 @@ test('a copy waits for a server whose name has no address for a while, or two th
   const ended = followServer(new Archive(join(folder, 'named')), connection, (line) => {
     if (line.startsWith('every commit') && ++begun === 2) throw new Error('enough')
   }).catch((error) => error)
-  await expect.poll(() => begun, PATIENT).toBe(1)
+  await expect.poll(() => begun).toBe(1)
   failures.push(Object.assign(new Error('no such name'), { code: 'ENOTFOUND', syscall: 'getaddrinfo' }))
   lookup.mockClear()
   await server.kill()
@@ -179,11 +179,11 @@ test("a folder is shared by a cluster's nodes, a stranger, and a backup that is 
     await primary.run('alter role copier login')
   }
   const first = follow()
-  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await expect.poll(() => said.at(-1)).toMatch(/^every commit/)
   const { name: followed } = await archive.read()
   const reach = async () => (await verifyBackup(archive, followed)).reach ?? 0
   await primary.run('insert into t values (1)')
-  await expect.poll(reach, PATIENT).toBeGreaterThan(0)
+  await expect.poll(reach).toBeGreaterThan(0)
   await stop(first)
 
   const underWay = await archive.store(Readable.from([Buffer.from('not listed yet')]))
@@ -193,13 +193,13 @@ test("a folder is shared by a cluster's nodes, a stranger, and a backup that is 
   expect(existsSync(archive.contentsPath(underWay.sha256))).toBe(true)
 
   const second = follow()
-  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await expect.poll(() => said.at(-1)).toMatch(/^every commit/)
   await primary.run('insert into t values (2)')
   await setTimeout(5)
   const wanted = new Date()
   await setTimeout(5)
   await primary.run('insert into t values (3)')
-  await expect.poll(async () => millisecondsOf(timestamp(await reach())), PATIENT).toBeGreaterThan(wanted.getTime())
+  await expect.poll(async () => millisecondsOf(timestamp(await reach()))).toBeGreaterThan(wanted.getTime())
   await stop(second)
   expect(await archive.names()).toHaveLength(3)
   const data = join(folder, 'among others')
@@ -211,14 +211,14 @@ test("a copy through a node of a distributed cluster goes on after the coordinat
   const nodes = await startCluster(3)
   onTestFinished(async () => void (await Promise.all(nodes.map((node) => node.dispose()))))
   const [coordinator, other] = [nodes[0]!, nodes[2]!]
-  await expect.poll(() => ask(other, 'select count(*)::int from alopex_nodes where votes'), PATIENT).toEqual([[3]])
+  await expect.poll(() => ask(other, 'select count(*)::int from alopex_nodes where votes')).toEqual([[3]])
   const said: string[] = []
   const connection = { host: other.host, port: other.port, user: 'postgres', database: 'postgres' }
   const ended = followServer(new Archive(join(folder, 'orphaned')), connection, (line) => {
     said.push(line)
     if (said.filter((each) => each.startsWith('every commit')).length === 2) throw new Error('enough')
   }).catch((error: Error) => error.message)
-  await expect.poll(() => said.at(-1), PATIENT).toMatch(/^every commit/)
+  await expect.poll(() => said.at(-1)).toMatch(/^every commit/)
   await coordinator.kill()
   expect(await ended).toBe('enough')
   expect(said).toContainEqual(expect.stringMatching(/^waiting for the server/))
@@ -241,7 +241,7 @@ test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', P
   })
   const jump = async (hours: number) => {
     setClock(`${hours < 0 ? '' : '+'}${hours}h`)
-    await expect.poll(async () => ((await run('select now()'))[0] - Date.now()) / 3_600_000, PATIENT).toBeCloseTo(hours)
+    await expect.poll(async () => ((await run('select now()'))[0] - Date.now()) / 3_600_000).toBeCloseTo(hours)
   }
   await run('create table t (s text); create role copier login replication')
   await jump(0)
@@ -250,7 +250,7 @@ test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', P
   const ended = followServer(archive, { ...connection, user: 'copier' }, (line) => said.push(line)).catch(
     (error) => error,
   )
-  await expect.poll(() => said.at(-1), PATIENT).toContain('every commit')
+  await expect.poll(() => said.at(-1)).toContain('every commit')
   const { store, after } = (await archive.read()).backup
   /** Inserts a row, and gives the time at which it reached the archive. */
   const insert = async (text: string) => {
@@ -279,7 +279,7 @@ test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', P
   onTestFinished(() => connect.mockRestore())
   await run('alter role copier connection limit 0')
   await run(disconnect)
-  await expect.poll(() => connect.mock.settledResults[0]?.value, PATIENT).toMatchObject({ code: '53300' })
+  await expect.poll(() => connect.mock.settledResults[0]?.value).toMatchObject({ code: '53300' })
   await run('alter role copier connection limit -1')
   await insert('reconnected')
   await run('alter role copier nologin')

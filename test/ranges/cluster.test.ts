@@ -28,9 +28,9 @@ const clusterWith = (variables: NodeJS.ProcessEnv, ...args: string[]): Promise<{
 const status = async () => JSON.parse((await cluster('status', '--json')).text) as ClusterStatus
 const pidOf = (name: string): number => Number(readFileSync(join(folder, 'cluster', `${name}.pid`), 'utf8'))
 
-/** Six in a row, below those that the kernel lends to connections. */
+/** Six in a row. */
 async function freePorts(): Promise<number> {
-  for (let first = 10_000 + ((await freePort()) % 20_000); ; first += 6) {
+  for (let first = await freePort(); ; first = await freePort()) {
     const ports = [0, 1, 2, 3, 4, 5].map((next) => first + next)
     if ((await Promise.all(ports.map(freePortFrom))).join() === ports.join()) return first
   }

@@ -4,6 +4,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { freePortApartFrom } from '../../server/cluster/members/port.ts'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
@@ -96,4 +97,11 @@ test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }
   }
   await started
   await untilAnswer(first, 'select count(*)::int from ballast', [[810]])
+})
+
+test("a node keeps none of its clients' ports for the other nodes", async () => {
+  const all = [...Array(65_536).keys()]
+  const half = all.filter((port) => port % 4 < 2)
+  for (let i = 0; i < 20; i++) expect((await freePortApartFrom(half)) % 4).toBeGreaterThan(1)
+  await expect(freePortApartFrom(all)).rejects.toThrow('--cluster-port')
 })

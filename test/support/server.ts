@@ -8,10 +8,12 @@
  *     await server.dispose()                    stopped, and its folder gone
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { connect, createServer } from 'node:net'
+import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { freePortFrom } from '../../cluster-cli/free-port.ts'
 
 export interface TestServer {
   readonly kind: 'alopex' | 'postgres'
@@ -229,7 +231,7 @@ class Alopex extends Child {
     super(options, 'alopex')
   }
 
-  /** While it was down, the kernel may have lent its port to somebody's connection: then it is tried again. */
+  /** While it was down, the kernel may have lent its port for other nodes to somebody's connection: then it is tried again. */
   async start(): Promise<number> {
     if (this.port === 0) this.port = await freePort()
     const began = performance.now()
@@ -239,6 +241,7 @@ class Alopex extends Child {
         return performance.now() - began
       } catch (error) {
         if (!this.said.includes('already in use') || performance.now() - began > READY_MS_MAX) throw error
+        console.warn(`starting again: ${this.said.trim().split('\n').at(-1)}`)
         await new Promise((resolve) => setTimeout(resolve, 50))
       }
     }
@@ -341,14 +344,16 @@ function ordinaryUser(): { uid: number; gid: number } {
   return { uid: Number(uid), gid: Number(gid) }
 }
 
+/**
+ * Ports lie below those that the kernel hands out, which it might give away before a server listens, or while it is down. Each
+ * worker goes round a band of its own, and leaves room behind each port for nodes that take the next ones.
+ */
+const PORTS = { from: 11_000, bands: 4, perBand: 400, step: 8 }
+let portsGiven = randomInt(PORTS.perBand)
+
 export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const probe = createServer().once('error', reject)
-    probe.listen(0, '127.0.0.1', () => {
-      const { port } = probe.address() as { port: number }
-      probe.close(() => resolve(port))
-    })
-  })
+  const band = Number(process.env.VITEST_POOL_ID ?? 0) % PORTS.bands
+  return freePortFrom(PORTS.from + (band * PORTS.perBand + (portsGiven++ % PORTS.perBand)) * PORTS.step)
 }
 
 /** Whether a session can be opened: an answer of authentication, not the error that the server is starting up. */

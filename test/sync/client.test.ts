@@ -10,8 +10,8 @@ import type { Message } from '../../replication/sync/message.ts'
 import { Database } from '../../server/library/alopex.ts'
 import { Client, ClientOptions, Peer } from '../../server/sync/sync.ts'
 import { Line, requireLoopback } from '../../server/sync/transport.ts'
-import { startAlopex } from '../support/server.ts'
-import { failure, freePort, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
+import { freePort, startAlopex } from '../support/server.ts'
+import { failure, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 /** outbox, queued, in flight, acknowledged, failed, retries */
 const counters = async (node: Client): Promise<string> => Object.values(await ok(node.syncState())).join(' ')

@@ -2,7 +2,8 @@
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { Client, ClientOptions, Peer } from '../../server/sync/sync.ts'
-import { failure, freePort, ok, temporaryFolder } from './nodes.ts'
+import { freePort } from '../support/server.ts'
+import { failure, ok, temporaryFolder } from './nodes.ts'
 
 async function node(id: string, folder: string, transportPort: number): Promise<Client> {
   const options = ClientOptions.persistent(id, join(folder, `data/${id}.wal`))

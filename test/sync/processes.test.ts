@@ -7,8 +7,8 @@ import { createInterface } from 'node:readline'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { psql } from '../support/psql.ts'
-import { clientProgram, startAlopex } from '../support/server.ts'
-import { agreed, freePort, inSync, ok, startNode, temporaryFolder } from './nodes.ts'
+import { clientProgram, freePort, startAlopex } from '../support/server.ts'
+import { agreed, inSync, ok, startNode, temporaryFolder } from './nodes.ts'
 
 const ROOT = join(import.meta.dirname, '../..')
 const run = promisify(execFile)

@@ -6,8 +6,8 @@
 
 import { existsSync } from 'node:fs'
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises'
-import type { AddressInfo, Socket } from 'node:net'
-import { createServer, connect as openSocket } from 'node:net'
+import type { Socket } from 'node:net'
+import { connect as openSocket } from 'node:net'
 import { join } from 'node:path'
 import { addAbortSignal } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -33,6 +33,7 @@ import {
   tokenLogin,
 } from '../members/entrance.ts'
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
+import { freePort } from '../members/port.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
@@ -432,18 +433,4 @@ async function copyStore(client: pg.Client, folder: string): Promise<number> {
       `the copy of the primary was broken off, and what has arrived is kept: ${(error as Error).message}`,
     )
   }
-}
-
-/** `wanted`, or any for 0. Throws where that is taken. */
-export function freePort(wanted = 0, host = '127.0.0.1'): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer()
-    server.once('error', ({ message }) =>
-      reject(new ConfigError(`could not listen for other nodes on port ${wanted}: ${message}`)),
-    )
-    server.listen({ port: wanted, ...(host !== '*' && { host }) }, () => {
-      const { port } = server.address() as AddressInfo
-      server.close(() => resolve(port))
-    })
-  })
 }
