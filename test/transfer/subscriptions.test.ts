@@ -238,6 +238,48 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, fired)).toEqual(await ask(oracle, fired))
   })
 
+  test('follows tables that are altered or replaced while it runs, as PostgreSQL does', async () => {
+    const names = ['parted', 'keyless', 'retyped', 'rescaled', 'referred']
+    const each = (text: string) => names.map((name) => text.replaceAll('@', name)).join(';')
+    const tables = `${each('create table @ (id int, n numeric); alter table @ replica identity full')};
+      alter table parted add primary key (id); alter table referred add primary key (id)`
+    const rows = `${each("select '@' || t from @ t").replaceAll(';', ' union all ')} order by 1`
+    const inParts = `alter table @ rename to @_rest; create table @ (like @_rest including all) partition by list (id);
+      alter table @ attach partition @_rest default; create table @_9 partition of @ for values in (9)`
+    await ask(publisher, `${tables}; ${each('insert into @ values (1, 1.5), (2, 2.5), (3, 3.5)')}`)
+    await ask(publisher, `insert into keyless values (2, 2.5); create publication altered for table ${names}`)
+    const oracle = await startPostgres()
+    onTestFinished(() => oracle.dispose())
+    for (const server of [here, oracle]) {
+      await ask(server, `${tables}; ${inParts.replaceAll('@', 'keyless')}`)
+      await ask(server, `${create} altered with (slot_name = ${server.kind})`)
+      onTestFinished(async () => void (await ask(server, 'drop subscription feed')))
+      await untilAnswer(server, rows, await ask(publisher, rows))
+    }
+    await untilAnswer(oracle, "select from pg_subscription_rel where srsubstate <> 'r'", [])
+    const same = async (changes: string, mark: number) => {
+      await ask(publisher, `${changes}; ${each(`insert into @ values (${mark})`)}`)
+      for (const server of [here, oracle]) await untilAnswer(server, 'select max(id)::int from retyped', [[mark]])
+      return [await ask(here, rows), await ask(oracle, rows)] as const
+    }
+    await same(each('update @ set n = 0.5 where id = 3'), 10)
+    for (const server of [here, oracle])
+      await ask(
+        server,
+        'alter table retyped alter id type numeric(8, 2); create table refers (id int references referred)',
+      )
+    // PostgreSQL would have to refresh its subscription for a new table.
+    await ask(here, inParts.replaceAll('@', 'parted'))
+    await ask(publisher, 'alter table rescaled alter n type numeric(8, 2)')
+    const changes =
+      'update @ set id = 9 where id = 1; delete from @ where ctid = (select min(ctid) from @ where id = 2)'
+    const [changed, expected] = await same(each(changes), 11)
+    expect(changed).toEqual(expected)
+    await ask(oracle, 'drop table refers')
+    const [emptied, left] = await same(`truncate ${names}`, 12)
+    expect(emptied).toEqual(left)
+  })
+
   test('does not delete by the part of a key that is not generated', async () => {
     const table =
       'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'

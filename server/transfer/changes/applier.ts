@@ -102,11 +102,10 @@ const keyOf = (table: Table, row: PartialRow): string =>
   JSON.stringify(table.key.length === 0 ? row : table.key.map((name) => cellOf(table, row, name)))
 
 /** TRUNCATE would want the tables that refer to it emptied too. */
-export const emptying = (table: Table): string =>
-  `${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`
+const emptying = (table: Table): string => `${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`
 
 /** A condition for that row; without a key, for one of those that are like it. */
-export const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
+const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
   key.length > 0
     ? isRow(table, key, row)
     : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, row)} LIMIT 1)`
@@ -118,14 +117,22 @@ function conditionsFor(table: Table, key: readonly KeyColumn[], rows: readonly P
   return [isAmong(first, cells)]
 }
 
-/** Without a key texts are compared: not every type has an equality, and 1.0 equals 1.00. */
-function isRow(table: Table, key: readonly KeyColumn[], row: PartialRow): string {
+/** Without a key texts are compared, but for the columns `byEquality`: not every type has an equality, and 1.0 equals 1.00. */
+export function isRow(
+  table: Table,
+  key: readonly KeyColumn[],
+  row: PartialRow,
+  byEquality: readonly string[] = [],
+): string {
   const { columns, types } = table
   if (key.length > 0) return key.map((column) => isAmong(column, [cellOf(table, row, column.name)])).join(' AND ')
-  const same = (name: string, place: number): string =>
-    row[place] === null
-      ? `${quoted(name)}::text IS NULL`
-      : `${quoted(name)}::text COLLATE "C" = CAST(${literal(row[place]!)} AS ${types[place]})::text`
+  const same = (name: string, place: number): string => {
+    if (row[place] === null) return `${quoted(name)}::text IS NULL`
+    const value = `CAST(${literal(row[place]!)} AS ${types[place]})`
+    return byEquality.includes(name)
+      ? `${quoted(name)} = ${value}`
+      : `${quoted(name)}::text COLLATE "C" = ${value}::text`
+  }
   return columns.map(same).join(' AND ') || 'true'
 }
 

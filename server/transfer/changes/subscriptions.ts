@@ -4,8 +4,6 @@
  *
  *     a temporary slot's snapshot ─▶ the tables' rows, and its position, in one commit
  *     the subscription's slot     ─▶ transactions after that position, and the new one, in one commit each time
- *
- * Unlike a migration's target, the tables may have rows, columns and triggers of their own: each change is a statement of its own.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,38 +16,25 @@ import { Client } from '../../library/client.ts'
 import { Config } from '../../library/config.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Topology } from '../../serve.ts'
-import { literal, nameOf, quoted } from '../formats.ts'
+import { literal, nameOf } from '../formats.ts'
 import { holdTables, readStorage } from '../hold-tables.ts'
-import { emptying, isOneRow } from './applier.ts'
-import { type Change, type Position, SETTINGS } from './change.ts'
-import { type KeyColumn, Keys } from './keys.ts'
+import { type Position, SETTINGS } from './change.ts'
+import { Keys } from './keys.ts'
 import { Decoder, positionText, type Relation, readPosition, startCommand } from './pgoutput.ts'
 import { copyTable } from './rows.ts'
+import { applyEach } from './statements.ts'
 import { readTables, type Table } from './tables.ts'
+import { fitted, Targets } from './targets.ts'
 import { WalStream } from './wal-stream.ts'
 
 const RETRY_MS = 3000
 const IDLE_MS = 1000
 /** Changes gather for so long at least. */
 const PACE_MS = 20
-const STATEMENTS_MAX = 200
-const IDENTITIES = `SELECT attrelid AS oid, array_agg(attname::text) FILTER (WHERE attidentity = 'a') AS fixed,
-    array_agg(attname::text ORDER BY attnum) AS columns
-  FROM pg_attribute WHERE attnum > 0 AND NOT attisdropped AND attgenerated = '' GROUP BY 1 HAVING bool_or(attidentity = 'a')`
-/** Tables whose checks can wait. Foreign keys are not checked at all. */
-const DEFERRING = "SELECT conrelid AS oid FROM pg_constraint WHERE condeferrable AND contype <> 'f'"
 /** The publisher's tables with a generated column in their key. It sends the other columns as if they were all of it. */
 const HALF_KEYED = `SELECT c.oid FROM pg_class c, pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
   WHERE indrelid = c.oid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
     AND attrelid = c.oid AND attnum = indkey[place] AND attgenerated <> ''`
-
-/** Of a table here that has identity columns GENERATED ALWAYS. */
-interface Identities {
-  readonly oid: number
-  readonly fixed: readonly string[]
-  /** Also those that the publisher lacks. */
-  readonly columns: readonly string[]
-}
 
 interface Place {
   readonly database: string
@@ -200,7 +185,7 @@ class Subscriber {
     const wanted = new Set(subscription.tables.map(([schema, table]) => nameOf({ schema, name: table })))
     // One that is renamed there is waited for here by its new name: left out, its changes would be lost.
     const oids = new Set(subscription.tables.map(([, , oid]) => oid))
-    const own = new Map((await readTables(here)).map((table) => [nameOf(table), table]))
+    const own = new Map((await readTables(here, ['r', 'p'])).map((table) => [nameOf(table), table]))
     const tableOf = (there: Relation): Table | undefined =>
       wanted.has(nameOf(there)) || oids.has(there.oid) ? fitted(there, own.get(nameOf(there))) : undefined
     let position = subscription.position === null ? undefined : readPosition(subscription.position)
@@ -217,22 +202,15 @@ class Subscriber {
       return table && { ...table, isHalfKeyed: there.identity !== 'f' && halfKeyed.has(there.oid) }
     })
     const stream = new WalStream(publisher, startCommand(slot, publications, position), decoder, position)
-    const readIdentities = async () =>
-      new Map((await here.query<Identities>(IDENTITIES)).rows.map((row) => [row.oid, row]))
-    let identities = await readIdentities()
-    const deferring = new Set((await here.query<{ oid: number }>(DEFERRING)).rows.map(({ oid }) => oid))
     const keys = new Keys(here)
     for (let isFirst = true; ; await sleep(PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
       // One statement there is many here: rows that swap their values fit each other only after the last.
-      await here.query(deferring.size > 0 ? 'BEGIN; SET CONSTRAINTS ALL DEFERRED' : 'BEGIN')
-      // Such a row is written anew, with all the columns that its table has here by now.
-      if (identities.size > 0) identities = await readIdentities()
-      const keyOf = keyReader(here, keys)
-      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS))
-        await apply(here, piece.changes, keyOf, identities, deferring)
-      await apply(here, piece.changes, keyOf, identities, deferring)
+      await here.query('BEGIN; SET CONSTRAINTS ALL DEFERRED')
+      const targets = new Targets(here, keys)
+      for (; piece.upTo === undefined; piece = await stream.next(IDLE_MS)) await applyEach(here, piece.changes, targets)
+      await applyEach(here, piece.changes, targets)
       if (!(await this.#commit(here, position, piece.upTo))) return
       position = piece.upTo
       isFirst = false
@@ -303,91 +281,4 @@ class Subscriber {
     for (const client of this.#clients) client.connection.stream.destroy()
     this.#clients.clear()
   }
-}
-
-/** The publisher's columns, with the types that they have here. */
-function fitted(there: Relation, own: Table | undefined): Table {
-  if (own === undefined) throw new Error(`there is no table ${nameOf(there)} here`)
-  const lacking = there.columns.find((column) => !own.columns.includes(column))
-  if (lacking !== undefined) throw new Error(`${nameOf(own)} lacks the publisher's column ${quoted(lacking)}`)
-  const types = there.columns.map((column) => own.types[own.columns.indexOf(column)]!)
-  return { ...own, columns: there.columns, key: there.key, types }
-}
-
-type KeyOf = (table: Table) => Promise<readonly KeyColumn[]>
-
-/**
- * For one transaction: tables may be altered before the next. Under REPLICA IDENTITY FULL the publisher names no key. As in PostgreSQL,
- * the key here then finds the row, without a scan and whatever its other columns hold.
- */
-function keyReader(here: pg.Client, keys: Keys): KeyOf {
-  const known = new Map<Table, readonly KeyColumn[]>()
-  return async (table) => {
-    if (!known.has(table)) {
-      await here.query(`LOCK ONLY ${nameOf(table)} IN ROW EXCLUSIVE MODE`)
-      known.set(table, await keys.columnsOf(table.key.length > 0 ? table : { ...table, key: await keys.own(table) }))
-    }
-    return known.get(table)!
-  }
-}
-
-async function apply(
-  here: pg.Client,
-  changes: readonly Change[],
-  keyOf: KeyOf,
-  identities: ReadonlyMap<number, Identities>,
-  deferring: ReadonlySet<number>,
-): Promise<void> {
-  for (let at = 0; at < changes.length; at += STATEMENTS_MAX) {
-    const statements: string[] = []
-    for (const change of changes.slice(at, at + STATEMENTS_MAX)) {
-      const key = 'old' in change ? await keyOf(change.table) : []
-      statements.push(statementOf(change, key, identities.get(change.table.oid), deferring.has(change.table.oid)))
-    }
-    await here.query(statements.join(';'))
-  }
-}
-
-/** As in PostgreSQL, a row that is not here is neither updated nor deleted, and that is no error. */
-function statementOf(
-  change: Change,
-  key: readonly KeyColumn[],
-  identities: Identities | undefined,
-  isDeferring: boolean,
-): string {
-  const { table } = change
-  const name = nameOf(table)
-  // TRUNCATE is refused while checks of the table wait.
-  if (change.kind === 'truncate') return isDeferring ? `DELETE FROM ONLY ${name}` : emptying(table)
-  const { old, row } = change
-  const value = (cell: string | null | undefined): string => (typeof cell === 'string' ? literal(cell) : 'NULL')
-  if (old === undefined)
-    return table.columns.length === 0
-      ? `INSERT INTO ${name} DEFAULT VALUES`
-      : `INSERT INTO ${name} (${table.columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${row!.map(value).join(', ')})`
-  if (table.isHalfKeyed === true)
-    throw new Error(
-      `the key of ${name} has a generated column, which is not sent: subscribe anew after REPLICA IDENTITY FULL there`,
-    )
-  const where = isOneRow(table, key, old)
-  if (row === undefined) return `DELETE FROM ONLY ${name} WHERE ${where}`
-  const isCompared = (column: string): boolean => key.length === 0 || key.some((each) => each.name === column)
-  const isSame = (column: string, place: number): boolean =>
-    row[place] === undefined || (isCompared(column) && row[place] === old[place])
-  const changed = new Map(
-    table.columns.flatMap((column, place) => (isSame(column, place) ? [] : [[column, value(row[place])] as const])),
-  )
-  const equations = (isFixed: boolean): readonly string[] =>
-    [...changed].flatMap(([column, text]) =>
-      (identities?.fixed.includes(column) === true) === isFixed ? `${quoted(column)} = ${text}` : [],
-    )
-  const [set, kept] = [equations(false), equations(true)]
-  const update =
-    set.length === 0 ? 'SELECT' : `UPDATE ONLY ${name} SET ${set.join(', ')} WHERE ${[where, ...kept].join(' AND ')}`
-  if (kept.length === 0) return update
-  // No UPDATE gives such a column a value: where it has changed, the row is written anew.
-  const { columns } = identities!
-  return `${update}; WITH old AS (DELETE FROM ONLY ${name} WHERE ${where} AND (${kept.join(' AND ')}) IS NOT TRUE RETURNING *)
-    INSERT INTO ${name} (${columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE
-    SELECT ${columns.map((column) => changed.get(column) ?? quoted(column)).join(', ')} FROM old`
 }

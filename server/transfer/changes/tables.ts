@@ -38,11 +38,11 @@ const TABLES = `SELECT c.oid, nspname AS schema, relname AS name,
     relreplident::text AS identity, relpersistence = 'p' AS "isLogged",
     EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid AND (indisunique OR indisexclusion)) AS "hasUniqueIndex",
     EXISTS (SELECT FROM pg_constraint WHERE confrelid = c.oid) AS "isReferenced"
-  FROM ${RELATIONS} AND relkind = 'r' ORDER BY c.oid`
+  FROM ${RELATIONS} AND relkind::text = ANY ($1::text[]) ORDER BY c.oid`
 
-/** Those that have rows of their own. */
-export async function readTables(client: pg.ClientBase): Promise<readonly Table[]> {
-  const { rows } = await client.query<Table>(TABLES)
+/** `kinds`: as pg_class.relkind; unless told, those that have rows of their own. */
+export async function readTables(client: pg.ClientBase, kinds = ['r']): Promise<readonly Table[]> {
+  const { rows } = await client.query<Table>(TABLES, [kinds])
   // Changes do not tell generated columns.
   return rows.map((table) => (table.key.every((name) => table.columns.includes(name)) ? table : { ...table, key: [] }))
 }

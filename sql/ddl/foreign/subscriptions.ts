@@ -145,7 +145,7 @@ async function publishedTables(ddl: Ddl, link: Link, publications: readonly stri
     if (table === undefined) throw sqlError('42P01', `relation "${schema}.${name}" does not exist`)
     if (isWhole !== 't')
       throw notSupported(`subscribing to ${full} by a row filter, a column list or a partition's root`)
-    if (table.kind !== 'r' || table.partitioning !== undefined)
+    if (table.kind !== 'r' && table.partitioning === undefined)
       throw notSupported(`a subscription into ${full}, which has no rows of its own,`)
     return [schema, name, Number(oid)]
   })
