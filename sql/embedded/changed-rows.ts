@@ -212,6 +212,9 @@ class Table {
     // A domain over an enum has no operators.
     const own = base === column.type ? name : `${name}::${type}`
     if (this.#key.has(column.number)) return `${own} = ${literal(text)}::${type}`
+    // Its text lacks the declaration that the value may have.
+    if (type.replace('[]', '') === 'xml' && text !== null)
+      return `${name} IS NOT NULL AND concat(${name}) = ${quoteLiteral(text)}`
     // Equal is not the same (1.0 and 1.00), and json has no equality.
     return `record_image_eq(ROW(${own}), ROW(${literal(text)}::${type}))`
   }

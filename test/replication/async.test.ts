@@ -39,6 +39,7 @@ test(
     await ask(first, "create table kept (id int primary key, note text); insert into kept values (1, 'shared')")
     await ask(first, 'create type pair as (a int, b text); create table alike (n numeric, p pair, j json)')
     await ask(first, "insert into alike values (1.0, '(,)', '{}'), (1.00, null, '{}'), (1.00, '(,)', '{}')")
+    await ask(first, `alter table alike add x xml; update alike set x = '<?xml version="1.0"?><b/>'`)
     await ask(first, GUARDED)
     for (const node of [second, third]) await untilAnswer(node, 'select count(*)::int from guarded', [[2]])
     for (const node of [second, third]) await untilAnswer(node, 'select count(*)::int from alike', [[3]])
@@ -113,7 +114,10 @@ test(
       [3, 'next'],
     ])
     expect(await ask(next, 'select * from heard')).toEqual([['again'], ['again']])
-    expect(await ask(next, 'select alike::text from alike order by 1')).toEqual([['(1.0,"(,)",{})'], ['(1.00,,{})']])
+    expect(await ask(next, 'select alike::text from alike order by 1')).toEqual([
+      ['(1.0,"(,)",{},<b/>)'],
+      ['(1.00,,{},<b/>)'],
+    ])
     expect(await ask(next, OF_GUARDED)).toEqual(guarded)
     await expect(ask(next, 'update guarded set drawn = 7')).rejects.toMatchObject({ code: '428C9' })
     // A newer write is not overwritten.
