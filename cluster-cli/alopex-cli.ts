@@ -33,7 +33,7 @@ import { byName, ofMixedFolder, readSources, showSource } from './backup/sources
 import { takeBackup } from './backup/take.ts'
 import { addSharding } from './distributed/sharding.ts'
 import { verifyLedger } from './ledger.ts'
-import { explained, size } from './printing.ts'
+import { endWithReader, explained, size } from './printing.ts'
 import { enableReplicas } from './replication/enable.ts'
 import {
   addNode,
@@ -78,15 +78,9 @@ interface SnapshotOptions {
   readonly from?: string
 }
 
-/** The reader of its output has gone, as `head` does: the shell's code for SIGPIPE. */
-const BROKEN_PIPE = 141
-
 export async function main(args: readonly string[]): Promise<void> {
   const program = commands()
-  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    if (error.code !== 'EPIPE') throw error
-    process.exit(BROKEN_PIPE)
-  })
+  endWithReader()
   try {
     await program.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' })
   } catch (error) {

@@ -17,7 +17,7 @@ import { createRequire } from 'node:module'
 import { Command, CommanderError, InvalidArgumentError } from 'commander'
 import { createAuthority, createCertificate } from './certificates.ts'
 import { addClusterCommands } from './distributed/cluster-commands.ts'
-import { explained } from './printing.ts'
+import { endWithReader, explained } from './printing.ts'
 import { addRecoveryCommands } from './recover/commands.ts'
 
 const { version } = createRequire(import.meta.url)('../package.json') as { version: string }
@@ -55,6 +55,7 @@ export async function main(args: readonly string[]): Promise<readonly string[] |
     .description('Makes a certificate that lets a client in as a role, without a password.')
     .argument('<role>')
     .action((role: string, { dir, days }: Where) => say(createCertificate(dir, { role }, days)))
+  endWithReader()
   try {
     await program.parseAsync(args.length === 0 ? ['--help'] : args, { from: 'user' })
   } catch (error) {
@@ -64,6 +65,8 @@ export async function main(args: readonly string[]): Promise<readonly string[] |
       process.exitCode = 1
     }
   }
+  // A server does not end over its output.
+  if (server !== undefined) process.stdout.removeAllListeners('error')
   return server
 }
 

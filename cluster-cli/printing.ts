@@ -33,3 +33,13 @@ export function explained(error: unknown): string {
   }
   return code === 'ECONNREFUSED' ? `${text}. Is the server running there? (-h, -p)` : text
 }
+
+/** The reader of its output has gone, as `head` does: the shell's code for SIGPIPE. */
+const BROKEN_PIPE = 141
+
+export function endWithReader(): void {
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'EPIPE') throw error
+    process.exit(BROKEN_PIPE)
+  })
+}

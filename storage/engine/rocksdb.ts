@@ -196,7 +196,8 @@ function engineError(error: unknown, path: string): Error {
   if (!(error instanceof Error) || error instanceof EngineError) return error as Error
   const { code, message } = error as NativeError
   if (code === 'locked') return new EngineError('locked', `the data folder ${path} is in use by another process`)
-  return new EngineError(code ?? 'io', message.replaceAll('\n', ' '))
+  // RocksDB may run its own words and a status's message together.
+  return new EngineError(code ?? 'io', message.replaceAll('\n', ' ').replace(/left on device(?=[\w/])/, '$&: '))
 }
 
 export interface RocksEngine extends Engine {
