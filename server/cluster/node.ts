@@ -104,6 +104,7 @@ export class Node implements Cluster {
   readonly confirm: Cluster['confirm']
   #distribution: Distribution | undefined
   #hasMetLeader = false
+  #isCatchingUp = false
   /** To whom this node has last offered the lead. */
   #offeredTo: NodeId | undefined
   /** As of the last change of the members. */
@@ -484,6 +485,7 @@ export class Node implements Cluster {
     this.#post.look()
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
+    this.#catchUpAhead()
     this.#leadAlone()
     // Nodes that are started together need not wait for a leader's silence. Where there is one, the others say no.
     if (this.#ranges !== undefined && !this.#hasMetLeader && this.#group.role !== 'leader') this.#group.campaign()
@@ -494,6 +496,17 @@ export class Node implements Cluster {
     this.#sessions.endOrphans()
     this.#serving.look()
     this.#sharding.look()
+  }
+
+  /** While the primary is there to be asked: without it, a session that wrote long ago could never be shown anything again. */
+  #catchUpAhead(): void {
+    if (this.toldAt <= this.caughtUpAt || this.#isCatchingUp || !this.isReplica || this.#ranges !== undefined) return
+    this.#isCatchingUp = true
+    void this.catchUp()
+      .catch((error: Error) => this.#options.log.debug(`could not catch up with the primary: ${error.message}`))
+      .finally(() => {
+        this.#isCatchingUp = false
+      })
   }
 
   // ── What sessions ask ──────────────────────────────────────────────────────────────────────────────────────────

@@ -259,7 +259,7 @@ export abstract class Backend implements ContextHost {
       get: () => String(this.kv.now()),
       set: (token) => {
         if (!/^\d*$/.test(token)) throw sqlError('22023', `invalid value for parameter "${SESSION_TOKEN}": "${token}"`)
-        if (this.passage !== undefined && !(Number(token) <= this.kv.now())) this.passage.isBehind = true
+        if (this.passage !== undefined && !(Number(token) <= this.kv.now())) this.passage.heardOfCommit()
       },
     })
   }

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { freePortApartFrom } from '../../server/cluster/members/port.ts'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
-import { ask, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
 
 async function two(...ofFirst: string[]) {
@@ -97,6 +97,15 @@ test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }
   }
   await started
   await untilAnswer(first, 'select count(*)::int from ballast', [[810]])
+})
+
+test('a session that wrote a while ago reads on when there is no primary', { timeout: LIMIT_MS }, async () => {
+  const { first, second } = await two()
+  const session = await connect(second)
+  await session.query('insert into t values (1)')
+  await sleep(5000)
+  await first.kill()
+  expect((await session.query('table t')).rows).toEqual([{ n: 1 }])
 })
 
 test("a node keeps none of its clients' ports for the other nodes", async () => {

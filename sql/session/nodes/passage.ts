@@ -63,8 +63,8 @@ export class Passage {
   readonly isOfPrimary: boolean
   /** By text. `version`: of the catalog, if that was asked. */
   readonly #known = new Map<string, { readonly reach: Reach; readonly version?: number }>()
-  /** The session has seen, or written, what may not be here yet. */
-  isBehind = false
+  /** By performance.now(): the session has seen, or written, what may not have been here yet. */
+  #toldAt: number | undefined
   /** The primary watches idle_session_timeout: the value here may be outdated. */
   idlesThere = false
   #hasLeft = false
@@ -106,7 +106,7 @@ export class Passage {
 
   /** On a replica: a query needs nothing of the primary, and will not until the session has run something else. */
   get readsAsItIs(): boolean {
-    return this.#readsFrom !== 'primary' && !this.isBehind && this.#host.settings.number('alopex.max_staleness') < 0
+    return this.#readsFrom !== 'primary' && !this.#isBehind && this.#host.settings.number('alopex.max_staleness') < 0
   }
 
   /** Outside of a block: the statements up to the next Sync share one snapshot, and may write. */
@@ -290,8 +290,16 @@ export class Passage {
   told(isForGood: boolean): void {
     this.idlesThere = isForGood
     this.#host.watchIdling(true)
-    this.isBehind = true
-    this.#cluster.toldAt = performance.now()
+    this.heardOfCommit()
+  }
+
+  /** What the session reads next has to show it. */
+  heardOfCommit(): void {
+    this.#toldAt = this.#cluster.toldAt = performance.now()
+  }
+
+  get #isBehind(): boolean {
+    return this.#toldAt !== undefined && this.#toldAt >= this.#cluster.caughtUpAt
   }
 
   /** Before each message. */
@@ -305,7 +313,7 @@ export class Passage {
     // Where nothing is passed on, the primary's answer is the one from its newest commit.
     const standsIn = this.#readsFrom === 'primary' && !this.passesWrites
     const oldest = standsIn ? 0 : this.#host.settings.number('alopex.max_staleness')
-    const isFresh = !this.isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
+    const isFresh = !this.#isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
     return isFresh ? undefined : this.#catchUp()
   }
 
@@ -314,9 +322,6 @@ export class Passage {
     const timeoutMs = this.#host.settings.quick.statementTimeoutMs
     const { cancel } = this
     let timer: NodeJS.Timeout | undefined
-    // What the session hears of meanwhile is newer than what it waits for.
-    const wasBehind = this.isBehind
-    this.isBehind = false
     try {
       await new Promise<void>((resolve, reject) => {
         this.cancel = () => reject(sqlError('57014', 'canceling statement due to user request'))
@@ -330,9 +335,6 @@ export class Passage {
           ),
         )
       })
-    } catch (error) {
-      this.isBehind ||= wasBehind
-      throw error
     } finally {
       clearTimeout(timer)
       this.cancel = cancel

@@ -134,7 +134,7 @@ function* listeners(server: Server, database: Oid, channel: string): Iterable<Ba
 export function hearFromElsewhere(server: Server, { pid, database, notifications }: Notified): void {
   for (const { channel, payload } of notifications)
     for (const backend of listeners(server, database, channel)) {
-      if (backend.passage !== undefined) backend.passage.isBehind = true
+      backend.passage?.heardOfCommit()
       deliver(backend, { pid, channel, payload })
     }
 }
