@@ -8,6 +8,7 @@
 import pg from 'pg'
 import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { explained } from '../printing.ts'
 import { addressOf } from '../replication/replication.ts'
@@ -21,6 +22,7 @@ import { Timekeeper, type Timing } from './timing.ts'
 /** That nothing was committed is written down so often. */
 const QUIET_MS = 5000
 const RETRY_MS = 1000
+const CONNECT_MS = 60_000
 /** Two moments, and a batch without a write. */
 const EMPTY_BYTES = 16 + 12
 
@@ -38,7 +40,12 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
   /** Where a replica has said that the primary is: for the next try alone. */
   let primary: pg.ClientConfig | undefined
   for (let isAway = false; ; ) {
-    const config = { ...connection, ...primary, application_name: 'alopex-cli backup --follow' }
+    const config = {
+      ...connection,
+      ...primary,
+      application_name: 'alopex-cli backup --follow',
+      connectionTimeoutMillis: CONNECT_MS,
+    }
     let client: pg.Client | undefined
     // When the connection breaks between two queries, the second says only that it cannot be sent.
     let broken: Error | undefined
@@ -49,6 +56,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
         broken ??= error
       })
       wasThere = true
+      await watchForSilence(client, () => connectTo(config))
       await follow(archive, client, (line) => {
         isAway = false
         say(line)
@@ -92,7 +100,7 @@ function isPassing(error: unknown): boolean {
     syscall === 'connect' ||
     syscall === 'getaddrinfo' ||
     /^E(?:CONNRESET|PIPE|TIMEDOUT|HOSTUNREACH|NETUNREACH)$/.test(code) ||
-    message.startsWith('Connection terminated')
+    /^Connection terminated|^timeout expired$/.test(message)
   )
 }
 

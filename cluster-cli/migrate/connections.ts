@@ -2,6 +2,7 @@
 import pg from 'pg'
 import { tlsOf } from '../../server/foreign-link.ts'
 import { SETTINGS } from '../../server/transfer/changes/change.ts'
+import { watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { connectionOptions } from '../../sql/foreign/connection-string.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { opened } from '../replication/replication.ts'
@@ -45,15 +46,14 @@ export class Connections {
   #isClosed = false
 
   async open(config: pg.ClientConfig & { readonly replication?: 'database' }): Promise<pg.Client> {
-    const client = await opened({
-      ...config,
-      application_name: APPLICATION,
-      connectionTimeoutMillis: 30_000,
-    })
+    const named = { ...config, application_name: APPLICATION, connectionTimeoutMillis: 30_000 }
+    const client = await opened(named)
     this.#clients.add(client)
     if (this.#isClosed) this.close()
     await client.query(SETTINGS)
     await client.query(AS_SUPERUSER)
+    const { replication: _, ...ordinary } = named
+    await watchForSilence(client, () => opened(ordinary))
     return client
   }
 

@@ -11,6 +11,7 @@ import pg from 'pg'
 import { SUBSCRIPTIONS } from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
 import type { Database } from '../../../sql/session/session.ts'
+import { connectTo } from '../../connect.ts'
 import { clientConfig, lacksTls } from '../../foreign-link.ts'
 import { Client } from '../../library/client.ts'
 import { Config } from '../../library/config.ts'
@@ -22,6 +23,7 @@ import { type Position, SETTINGS } from './change.ts'
 import { Keys } from './keys.ts'
 import { Decoder, positionText, type Relation, readPosition, startCommand } from './pgoutput.ts'
 import { copyTable } from './rows.ts'
+import { watchForSilence } from './silence.ts'
 import { applyEach } from './statements.ts'
 import { readTables, type Table } from './tables.ts'
 import { fitted, Targets } from './targets.ts'
@@ -268,6 +270,7 @@ class Subscriber {
       return await this.#call(connection, isReplication, 'disable')
     }
     await client.query(`SET search_path = ''; ${SETTINGS}`)
+    await watchForSilence(client, () => connectTo(config))
     return client
   }
 
