@@ -70,6 +70,23 @@ describe('alopex_hybrid_search', () => {
         alopex_hybrid_search('docs', 'body', a.word, 'v', '[1,2,3]', a.n) h`),
     ).toEqual(plain)
   })
+  test("arguments are computed once, and their names are not the table's", async () => {
+    const search = (words: string, vector: string) => `alopex_hybrid_search('docs', 'body', ${words}, 'v', ${vector})`
+    const plain = await rows(`select * from ${search("'quick'", "'[1,2,3]'")}`)
+    const other = await rows(`select * from ${search("'fox'", "'[3,0,0]'")}`)
+    await db.ask(`create sequence calls; create table asked (body text, v vector);
+      insert into asked values ('quick', '[1,2,3]'), ('fox', '[3,0,0]')`)
+    expect(await rows(`select * from ${search("'quick'", "array[nextval('calls')::int, 2, 3]")}`)).toEqual(plain)
+    expect(await rows("select currval('calls')")).toEqual(['1'])
+    expect(await rows(`select * from ${search("'fox'", "(select v from asked where body = 'fox')")}`)).toEqual(other)
+    expect(await rows(`select h.* from asked, ${search('body', 'v')} h`)).toEqual([...plain, ...other])
+  })
+  test('rows of tables that inherit stay apart, although they share a key', async () => {
+    await db.ask(`create table parent (id int primary key, body text, v vector(1)); create table heir () inherits (parent);
+      insert into parent values (1, 'fox', '[1]'); insert into heir values (1, 'fox', '[5]')`)
+    const found = await rows("select id, distance from alopex_hybrid_search('parent', 'body', 'fox', 'v', '[1]')")
+    expect(found).toEqual(['1|0', '1|4'])
+  })
   test('a key of several columns is a row as text; a table without one has no answer', async () => {
     await db.ask(`create table pairs (a int, b text, body text, v halfvec(2), primary key (b, a));
       insert into pairs values (1, 'x y', 'fox', '[1,0]'), (2, 'z', 'dog', '[0,1]');
@@ -90,8 +107,10 @@ describe('alopex_hybrid_search', () => {
       '2000|-2000',
       '1999|-1999',
     ])
-    const plan = await db.ask(`explain select * from alopex_hybrid_search('near', 'body', 'y', 'v', '[1,0]', 2)`)
-    expect(plan).toContain('Index Scan using near_v_idx')
+    for (const rest of ["'[1,0]', 2", '(select v from near where id = 1), abs(2), 60, abs(100)'])
+      expect(await db.ask(`explain select * from alopex_hybrid_search('near', 'body', 'y', 'v', ${rest})`)).toContain(
+        'Index Scan using near_v_idx',
+      )
   })
   test('it sees what the one who asks may see', async () => {
     await db.ask(`create role reader; create table secret (id int primary key, body text, v vector(1))`)
@@ -117,11 +136,6 @@ describe('alopex_hybrid_search', () => {
     ],
   ])('%s is answered %s', async (args, answer) => {
     expect((await rows(`select * from alopex_hybrid_search(${args})`)).at(-1)).toBe(answer)
-  })
-  test('a column of the table itself cannot be an argument', async () => {
-    expect((await rows(`select * from docs d, alopex_hybrid_search('docs', 'body', body, 'v', d.v) h`))[0]).toBe(
-      'ERROR 42702: column reference "body" is ambiguous',
-    )
   })
   test('rrf_score', async () => {
     expect(await rows('select rrf_score(1), rrf_score(1, 1), rrf_score(null), rrf_score(rank => 2, k => 2)')).toEqual([

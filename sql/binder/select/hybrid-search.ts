@@ -38,7 +38,6 @@ const PARAMETERS: readonly (readonly [name: string, byDefault?: string])[] = [
   ['rrf_k', '60'],
   ['candidates', '100'],
 ]
-const QUERY = 2
 const VECTOR = 4
 
 /** The query behind the call, as a subquery in FROM; undefined when this is no such call (or one that does not resolve). */
@@ -70,9 +69,10 @@ export function hybridSearch(b: BindContext, node: RangeFunction): RangeSubselec
       `column "${vector.name}" of relation "${table.name}" is not a vector`,
       fn.FuncCall.location,
     )
-  const lateral = refuseCaptured(b, table, args)
+  const lateral = holds(args, (node) => 'ColumnRef' in node)
 
-  const sql = queryText(b, table, text, vector, `${schemaOf(b, vectorType.namespace)}.${vectorType.name}`)
+  const passed = passing(table, args, `${schemaOf(b, vectorType.namespace)}.${vectorType.name}`)
+  const sql = passed.head + queryText(b, table, text, vector, passed.texts)
   const parsed = parse(sql)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
   const subquery = filledIn(parsed[0]!.node, args) as Node
@@ -106,24 +106,32 @@ function columnOf(b: BindContext, table: RelationRow, name: string, location: nu
   return column
 }
 
-/** Whether the arguments name columns around the call; such a name must not be one of the table's own. */
-function refuseCaptured(b: BindContext, table: RelationRow, args: readonly (Node | undefined)[]): boolean {
-  let found = false
-  const visit = (value: unknown): void => {
-    if (typeof value !== 'object' || value === null) return
-    if ('ColumnRef' in value) {
-      found = true
-      const { fields, location } = (value as Extract<Node, { ColumnRef: unknown }>).ColumnRef
-      const path = (fields ?? []).map((field) => ('String' in field ? (field.String.sval ?? '') : '*'))
-      if (path.length === 1 && table.columns.some((column) => column.name === path[0] && !column.dropped))
-        throw errorAt(b, '42702', `column reference "${path[0]}" is ambiguous`, location, {
-          hint: 'Write the name of its table before it.',
-        })
-    }
-    for (const child of Object.values(value)) visit(child)
-  }
-  args.forEach(visit)
-  return found
+const holds = (tree: unknown, isIt: (node: Node) => boolean): boolean =>
+  typeof tree === 'object' &&
+  tree !== null &&
+  (isIt(tree as Node) || Object.values(tree).some((part) => holds(part, isIt)))
+
+/**
+ * What stands for each argument in the query; $1 … $8 are they themselves. Simple ones stand in place, where the planner sees them. The
+ * others are computed once, in a WITH clause, where the table's columns cannot be taken for their names.
+ */
+function passing(
+  table: RelationRow,
+  args: readonly (Node | undefined)[],
+  vectorType: string,
+): { readonly head: string; readonly texts: readonly string[] } {
+  const isOwnName = (field: Node | undefined): boolean =>
+    field !== undefined && 'String' in field && table.columns.some(({ name }) => name === field.String.sval)
+  const needsHead = (node: Node): boolean =>
+    'FuncCall' in node || 'SubLink' in node || ('ColumnRef' in node && isOwnName(node.ColumnRef.fields?.[0]))
+  const computed: string[] = []
+  const texts = args.map((arg, at) => {
+    const value = `$${at + 1}::${at < VECTOR ? 'pg_catalog.text' : at === VECTOR ? vectorType : 'pg_catalog.int4'}`
+    if (!holds(arg, needsHead)) return value
+    computed.push(`${value} AS "*${at}"`)
+    return `(SELECT "*${at}" FROM "*a")`
+  })
+  return { head: computed.length === 0 ? '' : `WITH "*a" AS MATERIALIZED (SELECT ${computed.join(', ')})`, texts }
 }
 
 /** The distance of the first finished vector index on the column, else <->; with its schema, which is the extension's. */
@@ -142,20 +150,31 @@ function distanceOperator(b: BindContext, table: RelationRow, column: ColumnRow)
 
 const schemaOf = (b: BindContext, namespace: Oid): string => quoteIdentifier(b.catalog.namespace(namespace)?.name ?? '')
 
-/** $1 … $8 are the arguments. Names with a star are nobody else's. */
-function queryText(b: BindContext, table: RelationRow, text: ColumnRow, vector: ColumnRow, vectorType: string): string {
+/** Names with a star are nobody else's. */
+function queryText(
+  b: BindContext,
+  table: RelationRow,
+  text: ColumnRow,
+  vector: ColumnRow,
+  args: readonly string[],
+): string {
+  const [, , query, , queryVector, matchCount, rrfK, candidates] = args
   const primary = table.constraints.find((each) => each.type === 'p')
   if (primary === undefined) throw sqlError('55000', `${NAME} needs a primary key on "${table.name}"`)
   const from = `${schemaOf(b, table.namespace)}.${quoteIdentifier(table.name)} AS "*t"`
   const own = (column: ColumnRow): string => `"*t".${quoteIdentifier(column.name)}`
-  const keys = primary.columns.map((_, i) => `"*k${i}"`)
-  const keyed = primary.columns.map((number, i) => `${own(table.columns[number - 1]!)} AS ${keys[i]}`).join(', ')
+  const telling = primary.columns.map((number) => own(table.columns[number - 1]!))
+  // Tables that inherit may repeat a key.
+  if (table.partitioning === undefined && b.catalog.children(table.oid).length > 0) telling.push('"*t".tableoid')
+  const keys = telling.map((_, i) => `"*k${i}"`)
+  const keyed = telling.map((column, i) => `${column} AS ${keys[i]}`).join(', ')
   const list = keys.join(', ')
   const document = text.type === TSVECTOR ? own(text) : `pg_catalog.to_tsvector(${own(text)})`
-  const asked = `(SELECT pg_catalog.websearch_to_tsquery($${QUERY + 1}::pg_catalog.text))`
-  const id = keys.length === 1 ? `${list}::pg_catalog.text` : `ROW(${list})::pg_catalog.text`
+  const asked = `(SELECT pg_catalog.websearch_to_tsquery(${query}))`
+  const key = keys.slice(0, primary.columns.length)
+  const id = `${key.length === 1 ? key[0] : `ROW(${key.join(', ')})`}::pg_catalog.text`
   const worth = (rank: string): string =>
-    `COALESCE(1::pg_catalog.float8 OPERATOR(pg_catalog./) ($7::pg_catalog.int4 OPERATOR(pg_catalog.+) ${rank}), 0)`
+    `COALESCE(1::pg_catalog.float8 OPERATOR(pg_catalog./) (${rrfK} OPERATOR(pg_catalog.+) ${rank}), 0)`
   return `
     SELECT ${id} AS id,
       ${worth('"*tn"')} OPERATOR(pg_catalog.+) ${worth('"*vn"')} AS score,
@@ -164,17 +183,17 @@ function queryText(b: BindContext, table: RelationRow, text: ColumnRow, vector: 
       SELECT ${list}, pg_catalog.row_number() OVER (ORDER BY "*r" DESC, ${list}) AS "*tn" FROM (
         SELECT ${keyed}, pg_catalog.ts_rank(${document}, ${asked}) AS "*r" FROM ${from}
         WHERE ${document} OPERATOR(pg_catalog.@@) ${asked}
-        ORDER BY "*r" DESC, ${list} LIMIT $8::pg_catalog.int4
+        ORDER BY "*r" DESC, ${list} LIMIT ${candidates}
       ) AS "*s"
     ) AS "*text"
     FULL JOIN (
       SELECT ${list}, "*d", pg_catalog.row_number() OVER (ORDER BY "*d", ${list}) AS "*vn" FROM (
         SELECT ${keyed}, ${own(vector)} ${distanceOperator(b, table, vector)}
-          $${VECTOR + 1}::${vectorType} AS "*d" FROM ${from}
-        ORDER BY "*d" LIMIT $8::pg_catalog.int4
+          ${queryVector} AS "*d" FROM ${from}
+        ORDER BY "*d" LIMIT ${candidates}
       ) AS "*n" WHERE "*d" IS NOT NULL
     ) AS "*vector" USING (${list})
-    ORDER BY score DESC, ${list} LIMIT $6::pg_catalog.int4`
+    ORDER BY score DESC, ${list} LIMIT ${matchCount}`
 }
 
 /** The tree with arguments (or their defaults) for $1 …, and without places in a text that nobody wrote. */
