@@ -65,6 +65,16 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, NOTES)).toEqual([[2, null, 16_000, 'kept']])
   })
 
+  test('rests while the server is told to resume no work', async () => {
+    const alter = (how: string) => ask(here, `alter system ${how}`).then(() => ask(here, 'select pg_reload_conf()'))
+    await alter('set alopex.resume_work = off')
+    await untilAnswer(publisher, 'select active from pg_replication_slots', [[false]])
+    await ask(publisher, 'update log set n = 6 where n = 5')
+    expect(await ask(here, 'select max(n) from log')).toEqual([[5]])
+    await alter('reset alopex.resume_work')
+    await untilAnswer(here, 'select max(n) from log', [[6]])
+  })
+
   test('waits while it is disabled, or a column is missing', async () => {
     await ask(here, 'alter subscription feed disable')
     await ask(publisher, 'truncate log; alter table log add note text; insert into log values (7, null)')
