@@ -22,7 +22,7 @@ import { Timekeeper, type Timing } from './timing.ts'
 /** That nothing was committed is written down so often. */
 const QUIET_MS = 5000
 const RETRY_MS = 1000
-const CONNECT_MS = 60_000
+const CONNECT_MS = 20_000
 /** Two moments, and a batch without a write. */
 const EMPTY_BYTES = 16 + 12
 
@@ -56,7 +56,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
         broken ??= error
       })
       wasThere = true
-      await watchForSilence(client, () => connectTo(config))
+      await watchForSilence(client, () => connectTo(config), { mustAnswer: true })
       await follow(archive, client, (line) => {
         isAway = false
         say(line)

@@ -6,7 +6,7 @@
 import { notSupported, sqlError } from '../types/error.ts'
 
 /** What is waited for: pg_stat_activity's wait_event_type, and how a cancel ends it. */
-export type Wait = 'Lock' | 'Client' | 'Timeout' | 'IPC' | 'Gather'
+export type Wait = 'Lock' | 'Client' | 'ClientRead' | 'Timeout' | 'IPC' | 'Gather'
 
 /** What a wait resolves to that has failed, where the function that waited is to throw the error itself when it goes on. */
 export class FailedWait {

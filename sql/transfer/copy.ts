@@ -418,7 +418,7 @@ async function copyFrom(
   let rowsRead = 0
   const data = new Replay(
     () =>
-      session.waits.interruptible(chunks.next(), 'Client').catch((error: unknown) => {
+      session.waits.interruptible(chunks.next(), 'ClientRead').catch((error: unknown) => {
         throw filename === undefined ? error : fileError(error, filename, 'reading')
       }),
     () => session.runner.hasCalled,

@@ -4,45 +4,66 @@
  */
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type pg from 'pg'
+import pg from 'pg'
 
 const LOOK_MS = 15_000
 /** One look may come just as the answer sets out. */
 const LOOKS = 2
+/** What was sent may still be on its way, at this many bytes a millisecond or more. */
+const SLOWEST_UPLOAD = 1
+
+/** stalled: it has nothing to do, or cannot get its answer out. */
+type SessionState = 'working' | 'stalled' | 'gone'
+
+interface Watching {
+  readonly lookMs?: number
+  /** A server that does not answer the second connection either is given up, since another may have taken its place. */
+  readonly mustAnswer?: boolean
+}
 
 /** For as long as `client` lives; what it waits for then fails with ETIMEDOUT. `connect` gives up by itself in time. */
 export async function watchForSilence(
   client: pg.Client,
   connect: () => Promise<pg.Client>,
-  lookMs = LOOK_MS,
+  { lookMs = LOOK_MS, mustAnswer = false }: Watching = {},
 ): Promise<void> {
   const { rows } = await client.query<{ pid: number }>('SELECT pg_catalog.pg_backend_pid() AS pid')
-  // A server that cannot be asked is TCP's matter, or is asked again later.
-  void watch(client, () => isAtWork(connect, Number(rows[0]!.pid)).catch(() => true), lookMs)
+  const ofFailure = (error: unknown): SessionState =>
+    !mustAnswer || error instanceof pg.DatabaseError ? 'working' : 'gone'
+  void watch(client, () => stateOf(connect, Number(rows[0]!.pid)).catch(ofFailure), lookMs)
 }
 
-async function watch(client: pg.Client, isWorking: () => Promise<boolean>, lookMs: number): Promise<void> {
+async function watch(client: pg.Client, ask: () => Promise<SessionState>, lookMs: number): Promise<void> {
   const socket = client.connection.stream as Socket
   const waits = (): boolean => !(client as { readyForQuery?: boolean }).readyForQuery && !socket.isPaused()
-  for (let looks = 0; looks < LOOKS; ) {
+  let answeredBytes = socket.bytesWritten
+  // Before the driver, which may send its next query at once.
+  socket.prependListener('data', () => {
+    answeredBytes = socket.bytesWritten
+  })
+  for (let looks = 0, isSilent = false; !isSilent; ) {
     const read = waits() ? socket.bytesRead : undefined
     await sleep(lookMs, undefined, { ref: false })
     if (socket.destroyed) return
     const isOverdue = (): boolean => waits() && socket.bytesRead === read
-    looks = isOverdue() && !(await isWorking()) && isOverdue() ? looks + 1 : 0
+    const state = isOverdue() ? await ask() : 'working'
+    looks = state !== 'working' && isOverdue() ? looks + 1 : 0
+    const mayBeUploading = socket.bytesWritten - answeredBytes > looks * lookMs * SLOWEST_UPLOAD
+    isSilent = looks >= LOOKS && (state === 'gone' || !mayBeUploading)
   }
   socket.destroy(Object.assign(new Error('the connection has gone silent'), { code: 'ETIMEDOUT' }))
 }
 
-/** False: the session has ended, has nothing to do, or cannot get its answer out. */
-async function isAtWork(connect: () => Promise<pg.Client>, pid: number): Promise<boolean> {
+async function stateOf(connect: () => Promise<pg.Client>, pid: number): Promise<SessionState> {
   const other = await connect()
   const limit = setTimeout(() => other.connection.stream.destroy(), LOOK_MS)
   try {
     const { rows } = await other.query<{ state: string | null; wait_event: string | null }>(
       `SELECT state, wait_event FROM pg_catalog.pg_stat_activity WHERE pid OPERATOR(pg_catalog.=) ${pid}`,
     )
-    return rows.some(({ state, wait_event }) => !state?.startsWith('idle') && wait_event !== 'ClientWrite')
+    if (rows.length === 0) return 'gone'
+    const works = rows.some(({ state, wait_event }) => !state?.startsWith('idle') && wait_event !== 'ClientWrite')
+    return works ? 'working' : 'stalled'
   } finally {
     await other.end().finally(() => clearTimeout(limit))
   }

@@ -34,16 +34,16 @@ const addressOf = (backend: Backend): string | null => {
 }
 const WAIT_EVENTS = {
   Client: ['Client', 'ClientWrite'],
+  ClientRead: ['Client', 'ClientRead'],
   Timeout: ['Timeout', 'PgSleep'],
   IPC: ['IPC', 'SafeSnapshot'],
   Gather: ['IPC', 'ExecuteGather'],
 } as const
-const IDLE_WAIT = ['Client', 'ClientRead'] as const
 
 function waitOf(backend: Backend): readonly [string, string] | undefined {
   if (backend.lentTo !== undefined && !backend.running && backend.settings.get('force_parallel_mode') !== 'regress')
     return ['Client', `Thread${backend.lentTo}`]
-  if (!backend.running) return IDLE_WAIT
+  if (!backend.running) return WAIT_EVENTS.ClientRead
   if (backend.waits.waiting === 'Lock') return ['Lock', awaitedLockType(backend)]
   return backend.waits.waiting === undefined ? undefined : WAIT_EVENTS[backend.waits.waiting]
 }
