@@ -1,5 +1,7 @@
 /** The parameters of a server that has others around it. */
+
 import { REPLICAS_MAX, REPLICAS_USUAL } from '../../catalog/descriptors/placement-options.ts'
+import { sqlError } from '../../types/error.ts'
 import type { SettingDefinition } from './definitions.ts'
 import { ownParameter } from './own-parameter.ts'
 
@@ -18,6 +20,14 @@ export const MOVING = 'moving'
 export const RESUME_WORK = 'alopex.resume_work'
 /** A restore sets it: the original may have ended those sagas since, either way. */
 export const HOLD_SAGAS_BEFORE = 'alopex.hold_sagas_before'
+
+export function checkHoldTime(value: string): string {
+  const time = new Date(value)
+  if (value === '' || (time.getTime() >= 0 && time.toISOString() === value)) return value
+  throw sqlError('22023', `invalid value for parameter "${HOLD_SAGAS_BEFORE}": "${value}"`, {
+    hint: 'Write a time like 2026-01-02T03:04:05.000Z, or nothing.',
+  })
+}
 
 export const KV_SHARDS = 'alopex.kv_shards'
 /** Each is a range, and a cluster has room for few. */

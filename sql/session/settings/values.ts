@@ -1,10 +1,12 @@
 /** A parameter's value as it is typed, as it is kept, and as SHOW prints it. */
+
 import { initialConfigurations } from '../../catalog/types/text-search.ts'
 import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } from '../../types/datetime/session.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'
 import type { Settings } from '../../types/settings.ts'
 import { encodingName, isSingleByte } from '../../types/text/encodings.ts'
+import { checkHoldTime, HOLD_SAGAS_BEFORE } from './cluster.ts'
 import type { SettingDefinition } from './definitions.ts'
 import { DISABLED_RULES, rulesIn } from './planner.ts'
 import { extraChecks } from './plpgsql.ts'
@@ -155,6 +157,7 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
     // One of a user's can only be checked in its database: see `resolveSearchConfig`.
     return initialConfigurations().some((row) => row.name === name) ? `pg_catalog.${name}` : value
   },
+  [HOLD_SAGAS_BEFORE]: checkHoldTime,
   'plpgsql.extra_errors': extraChecks('extra_errors'),
   'plpgsql.extra_warnings': extraChecks('extra_warnings'),
   client_min_messages: (value) => {
