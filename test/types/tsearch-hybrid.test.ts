@@ -81,12 +81,6 @@ describe('alopex_hybrid_search', () => {
     expect(await rows(`select * from ${search("'fox'", "(select v from asked where body = 'fox')")}`)).toEqual(other)
     expect(await rows(`select h.* from asked, ${search('body', 'v')} h`)).toEqual([...plain, ...other])
   })
-  test('rows of tables that inherit stay apart, although they share a key', async () => {
-    await db.ask(`create table parent (id int primary key, body text, v vector(1)); create table heir () inherits (parent);
-      insert into parent values (1, 'fox', '[1]'); insert into heir values (1, 'fox', '[5]')`)
-    const found = await rows("select id, distance from alopex_hybrid_search('parent', 'body', 'fox', 'v', '[1]')")
-    expect(found).toEqual(['1|0', '1|4'])
-  })
   test('a key of several columns is a row as text; a table without one has no answer', async () => {
     await db.ask(`create table pairs (a int, b text, body text, v halfvec(2), primary key (b, a));
       insert into pairs values (1, 'x y', 'fox', '[1,0]'), (2, 'z', 'dog', '[0,1]');

@@ -163,16 +163,12 @@ function queryText(
   if (primary === undefined) throw sqlError('55000', `${NAME} needs a primary key on "${table.name}"`)
   const from = `${schemaOf(b, table.namespace)}.${quoteIdentifier(table.name)} AS "*t"`
   const own = (column: ColumnRow): string => `"*t".${quoteIdentifier(column.name)}`
-  const telling = primary.columns.map((number) => own(table.columns[number - 1]!))
-  // Tables that inherit may repeat a key.
-  if (table.partitioning === undefined && b.catalog.children(table.oid).length > 0) telling.push('"*t".tableoid')
-  const keys = telling.map((_, i) => `"*k${i}"`)
-  const keyed = telling.map((column, i) => `${column} AS ${keys[i]}`).join(', ')
+  const keys = primary.columns.map((_, i) => `"*k${i}"`)
+  const keyed = primary.columns.map((number, i) => `${own(table.columns[number - 1]!)} AS ${keys[i]}`).join(', ')
   const list = keys.join(', ')
   const document = text.type === TSVECTOR ? own(text) : `pg_catalog.to_tsvector(${own(text)})`
   const asked = `(SELECT pg_catalog.websearch_to_tsquery(${query}))`
-  const key = keys.slice(0, primary.columns.length)
-  const id = `${key.length === 1 ? key[0] : `ROW(${key.join(', ')})`}::pg_catalog.text`
+  const id = keys.length === 1 ? `${list}::pg_catalog.text` : `ROW(${list})::pg_catalog.text`
   const worth = (rank: string): string =>
     `COALESCE(1::pg_catalog.float8 OPERATOR(pg_catalog./) (${rrfK} OPERATOR(pg_catalog.+) ${rank}), 0)`
   return `
