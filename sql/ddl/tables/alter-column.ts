@@ -346,7 +346,7 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
   const isInPlaceThere = changes.every(({ number, target, conversion }) => {
     const before = table.columns[number - 1]!
     const isOfZone = [before.type, target.type].every((type) => type === OID.timestamp || type === OID.timestamptz)
-    return isOfZone || !changesValues(ddl.editor, before, conversion)
+    return isOfZone || !changesValues(ddl.editor, before, conversion, false)
   })
   const converted = (old: Row): MutableRow => {
     const row = [...old]
@@ -430,11 +430,11 @@ function using(
   return coerceTo(b, e, target.type, target.typmod, 'assignment', 'implicit')
 }
 
-/** False when rows need not change: the same value under another type or a wider limit. */
-function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expression): boolean {
+/** False when rows need not change: the same value under another type or a wider limit. To PostgreSQL, -1 and the oid 4294967295 are the same. */
+function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expression, signsCount = true): boolean {
   let e = conversion
   for (;;) {
-    if (e.kind === 'relabel' && signChange(e.arg.type, e.type) !== undefined) return true
+    if (signsCount && e.kind === 'relabel' && signChange(e.arg.type, e.type) !== undefined) return true
     if (e.kind === 'relabel' && !hasDomainRules(catalog, e.type)) e = e.arg
     else if (e.kind === 'call' && isWidening(e)) e = e.args[0]!
     else break
@@ -445,6 +445,13 @@ function changesValues(catalog: Catalog, before: ColumnRow, conversion: Expressi
 const isLonger = (from: number, to: number): boolean => from >= 0 && to >= from
 const SECOND_DIGITS_MAX = 6
 const isFiner = (from: number, to: number): boolean => to === SECOND_DIGITS_MAX || isLonger(from, to)
+/** An interval's modifier has a bit for each field above its digits; these are those from seconds to years. -1 has them all. */
+const FIELD_BITS = [28, 27, 26, 19, 17, 18]
+function isFinerInterval(from: number, to: number): boolean {
+  const leastField = (typmod: number): number => FIELD_BITS.findIndex((bit) => (typmod >> bit) & 1)
+  const digits = (typmod: number): number => Math.min(typmod & 0xffff, SECOND_DIGITS_MAX)
+  return leastField(to) <= leastField(from) && (leastField(from) > 0 || digits(to) >= digits(from))
+}
 /** The functions that apply a type's modifier, by pg_proc.oid: whether a change of it leaves each value as it is. */
 const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new Map([
   [669, isLonger], // varchar
@@ -453,6 +460,7 @@ const WIDENS: ReadonlyMap<number, (from: number, to: number) => boolean> = new M
   [1967, isFiner], // timestamptz
   [1968, isFiner], // time
   [1969, isFiner], // timetz
+  [1200, isFinerInterval],
   [1703, (from, to) => isLonger(from, to) && (to - from) % 2 ** 16 === 0], // numeric: more digits, the same scale
 ])
 
