@@ -116,7 +116,8 @@ export function difference(then: Definitions, now: Definitions): string | undefi
   if (gone !== undefined) return `it no longer has ${gone.slice(0, 300)}`
   const altered = then.extensions?.find((each) => !now.extensions?.some((other) => isDeepStrictEqual(each, other)))
   if (altered !== undefined) return `the extension ${altered.name} has another version, or other members`
-  const other = now.tables.find((table, place) => JSON.stringify(table) !== JSON.stringify(then.tables[place]))
+  const known = new Set(then.tables.map((table) => JSON.stringify(table)))
+  const other = now.tables.find((table) => !known.has(JSON.stringify(table)))
   if (other !== undefined) return `the table ${nameOf(other)} was made anew, or has another replica identity`
   const renewed = then.lastColumns && now.tables.find(({ oid }) => then.lastColumns![oid] !== now.lastColumns![oid])
   return renewed && `a column of ${nameOf(renewed)} was made anew`
