@@ -149,6 +149,8 @@ export type PlanNode =
       readonly params: readonly { readonly slot: number; readonly expression: Expression }[]
       /** Over the joined row. */
       readonly on: Expression | undefined
+      /** `inner` is costly, and gives the same rows again for the same values of `params`. */
+      readonly isRemembered?: true
     }
   /** Builds a table of `inner` by its keys, probes with `outer`. Keys compare by their types' equality. */
   | {

@@ -35,7 +35,7 @@ export const RULES = [
   'tightest-bound', // of a > 1 AND a > $1, the greater one bounds an index scan (key-range.ts)
   'or-by-indexes', // a = 1 OR b = 2 is looked up in an index for each (bitmap.ts)
   'group-alternatives', // of a long list of tuples, a row is compared with the few that have its values (long-or.ts)
-  'remember-subqueries', // a subquery runs once for each value that it reads of the row (level.ts)
+  'remember-subqueries', // a subquery, or a costly LATERAL, runs once for each value that it reads of the row (level.ts, join-pair.ts)
   // Joins.
   'reduce-outer-joins', // a condition that rejects NULLs makes an inner join of an outer one (join.ts)
   'move-left-joins', // before or behind the inner joins and semijoins, where a long plan gains much by it (outer-order.ts)

@@ -246,3 +246,22 @@ select s.id, m.id, o.id from small s join mid m on m.k = s.k and exists (select 
 with few as (select k from small) select count(*), min(id) from (select * from big where k in (select k from few) and v in (select k from few)) s
 select id from (select * from big b where exists (select from mid where u = b.u and k in (select k from small))) s order by id desc limit 5
 select g from (select k from small s where exists (select from mid where id = s.k)) x, generate_series(1, 10 / x.k) g
+
+-- Costly LATERALs are remembered, but not for equal values that differ, nor across outer rows or rounds.
+select m.id, l.* from mid m, lateral (select sum(id), count(*) from big where v = m.v and t = m.t) l
+select m.id, l.* from mid m left join lateral (select id from big where v = m.v order by u, id limit 2) l on l.id > m.u * 9
+select s.id, l.* from small s, lateral (select max(id), s.f::text f, s.ci || '' c, round(1, s.id % 3) n from big where v > 1 and f = s.f) l
+select s.id, l.* from (select id, round(1, id % 3) n from small offset 0) s, lateral (select max(id), s.n::text from big where v = s.n) l
+select count(*), sum(l.id) from small s, lateral (select id, name from big where v <> s.v order by u) l
+select s.id, (select sum(l.c) from small o, lateral (select count(*) c from big where v = o.v and u > s.u) l) from small s
+with recursive r (n) as (select 1::bigint union select l.c from r, small s, lateral (select count(*) % 5 c from big where v = s.v and u > r.n) l) select * from r
+
+-- A LEFT JOIN LATERAL that picks from windows or groups becomes a join.
+select s.id, l.* from small s left join lateral (select r, r as again from (select id, rank() over (order by k) r from mid) v where v.id = s.u) l on l.r > 90
+select s.id, l.* from small s left join lateral (select s.k, 1, coalesce(r, 0) from (select id, rank() over (order by k) r from mid) v where v.id = s.u * 2) l on true
+select s.id, l, l.v is null from small s left join lateral (select v from (select u, count(*) c from mid group by u) v where c = s.v and u < 9) l on true
+select s.id, l.v from small s left join lateral (select v from (select u, count(*) c from mid group by u) v where c = s.v and u < 9) l on true
+select s.id from small s left join lateral (select v.id from (select distinct on (v) * from mid order by v, id) v where v.id = s.k) l on true where l.id is null
+select a.id, b.id, l.r from small a, small b left join lateral (select r from (select id, rank() over (order by k) r from small) v where v.id = a.k + b.k) l on true
+select s.id, n.* from small s left join lateral (select r from (select id, rank() over (order by k) r from mid) v where v.id = s.u * 2) l on true, lateral (select count(*) from mid where k < l.r) n
+select s.id, l.r from small s left join lateral (select r from (select id, rank() over (order by k * s.v) r from small) v where v.id = s.k) l on true

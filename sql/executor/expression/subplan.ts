@@ -15,6 +15,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { isVolatilePlan, mayBeEndless } from '../effects.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { type KeyTable, keyTable, sameHash } from '../hashing.ts'
+import { isMemoKey, Memo } from '../memo.ts'
 import { rowBytes } from '../memory/memory.ts'
 import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER, type Steps } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
@@ -250,56 +251,20 @@ function bindLink(site: SubplanSite, x: Execution): (left: Row) => Value {
   return site.expression.isRemembered ? remembered(site, x, run) : run
 }
 
-/** A remembered answer's share of the tables that lead to it. */
-const ANSWER_BYTES = 80
-/** After so many answers none of which was asked for again, no more are kept. */
-const UNASKED_MAX = 10_000
-
-/**
- * Answers again what it answered for the same values of these slots, as far as work_mem holds the answers. Only values that are
- * the same in every respect when they are equal: not 1.0 and 1.00, nor 0 and -0.
- */
+/** Answers again what it answered for the same values of these slots. */
 function remembered(site: SubplanSite, x: Execution, make: () => Value): () => Value {
   const { slots, isChanging } = site.watched
-  const empty = () => ({
-    answers: new Map<Value, unknown>(),
-    room: x.workMemBytes,
-    unasked: 0,
-    settingChanges: x.context.settingChanges,
-  })
-  const memoryNow = keepWhile(site, x, empty, { ...site.watched, slots: [] })
-  const isPlain = (slot: number): boolean => {
-    const value = x.outer[slot] ?? null
-    return value === null || (typeof value !== 'object' && !Object.is(value, -0))
-  }
+  const memoNow = keepWhile(site, x, () => new Memo<Value>(x), { ...site.watched, slots: [] })
+  const isKey = (slot: number): boolean => isMemoKey(x.outer[slot] ?? null)
   return () => {
-    if (slots.length === 0 || isChanging || !slots.every(isPlain)) return make()
-    const memory = memoryNow()
-    const { answers } = memory
-    if (memory.unasked > UNASKED_MAX) return make()
-    if (memory.settingChanges !== x.context.settingChanges) {
-      answers.clear()
-      memory.room = x.workMemBytes
-    }
+    if (slots.length === 0 || isChanging || !slots.every(isKey)) return make()
+    const memo = memoNow()
+    if (memo.isInVain) return make()
     const values = slots.map((slot) => x.outer[slot] ?? null)
-    let known: unknown = answers
-    for (const value of values) known = (known as typeof answers | undefined)?.get(value)
-    if (known !== undefined) {
-      memory.unasked = Number.NEGATIVE_INFINITY
-      return known as Value
-    }
+    const known = memo.find(values)
+    if (known !== undefined) return known
     const answer = make()
-    // Its own functions with SET have put back what they changed.
-    memory.settingChanges = x.context.settingChanges
-    memory.unasked++
-    memory.room -= ANSWER_BYTES * values.length + rowBytes([...values, answer])
-    if (memory.room < 0) return answer
-    let table = answers
-    for (const value of values.slice(0, -1)) {
-      if (!table.has(value)) table.set(value, new Map())
-      table = table.get(value) as typeof answers
-    }
-    table.set(values.at(-1)!, answer)
+    memo.keep(values, answer, rowBytes([answer]))
     return answer
   }
 }

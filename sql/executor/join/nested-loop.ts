@@ -8,7 +8,7 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { opening } from '../cursor.ts'
-import { hasEffects, joinsRowByRow, mayBeEndless, runsRowByRow } from '../effects.ts'
+import { hasEffects, isVolatilePlan, joinsRowByRow, mayBeEndless, runsRowByRow } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate, compileRow } from '../expression/compile.ts'
 import { isFull } from '../memory/memory.ts'
@@ -32,6 +32,7 @@ import { compileKept } from '../rescan.ts'
 import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
+import { rememberingRuns } from './remembered.ts'
 import { type SlotJoin, SlotLoop } from './slot-loop.ts'
 
 type NestedLoop = Extract<Plan, { kind: 'nested-loop' }>
@@ -52,13 +53,17 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
   invariant(join !== 'right' && join !== 'full', 'a right or full join cannot take its inner rows from its outer row')
   const [outerWidth, innerWidth] = [plan.outer.columns.length, plan.inner.columns.length]
   const values = params.map((param) => param.expression)
+  const sides = compileFirstPartners(plan, outer, env) ?? {
+    outer,
+    inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined, isRescanned: true }),
+  }
   const of: SlotJoin = {
     join,
     params,
-    ...(compileFirstPartners(plan, outer, env) ?? {
-      outer,
-      inner: env.compilePlan(plan.inner, { ...env, firstRows: undefined, isRescanned: true }),
-    }),
+    ...sides,
+    // The join's own conditions are part of the inner plan.
+    remembered:
+      plan.isRemembered && !isVolatilePlan(plan.inner, env.catalog) ? rememberingRuns(sides.inner) : undefined,
     values: compileRow(values, env),
     asksSubquery: values.some((value) => mayStop(value, env.catalog)),
     on: plan.on && compileJoinPredicate(plan.on, outerWidth, env),

@@ -21,6 +21,7 @@ import {
   upToFirst,
 } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
+import type { InnerOpener } from './remembered.ts'
 
 /** What all runs have in common. */
 export interface SlotJoin {
@@ -28,6 +29,8 @@ export interface SlotJoin {
   readonly params: Extract<Plan, { kind: 'nested-loop' }>['params']
   readonly outer: Operator
   readonly inner: Operator
+  /** In its place, where its runs are remembered. */
+  readonly remembered: InnerOpener | undefined
   /** Of the slots. */
   readonly values: Compiled<MutableRow>
   readonly asksSubquery: boolean
@@ -50,6 +53,7 @@ export class SlotLoop implements Cursor {
   readonly #valuesOf: (row: Row) => MutableRow
   readonly #matches: ((outer: Row, inner: Row) => boolean) | undefined
   readonly #outer: Cursor
+  readonly #remembered: ReturnType<InnerOpener> | undefined
   #rows = NO_ROWS
   /** The outer row that is being joined, its values, and whether it has had a partner. */
   #at = 0
@@ -68,6 +72,7 @@ export class SlotLoop implements Cursor {
     this.#full = this.#grown = of.firstBatch
     this.#matches = of.on?.bind(x)
     this.#valuesOf = of.values.bind(x)
+    this.#remembered = of.remembered?.(x)
     this.#outer = cursorOf(of.outer, x)
   }
 
@@ -114,7 +119,7 @@ export class SlotLoop implements Cursor {
     this.#values = values
     this.#fillSlots()
     this.#found = false
-    this.#inner = cursorOf(this.#of.inner, x)
+    this.#inner = this.#remembered?.(values) ?? cursorOf(this.#of.inner, x)
     return undefined
   }
 

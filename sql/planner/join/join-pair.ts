@@ -516,11 +516,24 @@ function slotOption(
       inner: path.plan,
       params: filled,
       on: undefined,
+      ...(lateral && keepsInner && isWorthRemembering(c, member, path) && { isRemembered: true as const }),
     } as const
     const startup = ordered ? outer.plan.estimate.startupCost : 0
     return pathOf(node, entries, rows, startup, cost, union(outer.relations, member.relations), outer.order)
   }
   return { cost, build }
+}
+
+/** About fifty rows by an index: a cheaper run costs little more than keeping its rows. */
+const REMEMBERED_COST_MIN = 20
+
+function isWorthRemembering({ level: { shared }, relations }: JoinContext, member: Member, path: Path): boolean {
+  if (costOf(path) < REMEMBERED_COST_MIN || !shared.applies('remember-subqueries')) return false
+  return isRepeatable(
+    shared.catalog,
+    Array.from(member.relations, (at) => relations[at]),
+    true,
+  )
 }
 
 const sameVar = (x: Expression, y: Expression): boolean =>

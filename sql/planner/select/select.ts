@@ -37,7 +37,7 @@ import { semisWithAnswers, withAnswers } from '../subqueries/answers.ts'
 import { groupSubqueries } from '../subqueries/group-subqueries.ts'
 import { hashingPays } from '../subqueries/hash-or-probe.ts'
 import { limitInside } from '../subqueries/limit-inside.ts'
-import { pullUpLockedLaterals } from '../subqueries/locked-laterals.ts'
+import { pullUpLaterals } from '../subqueries/plain-laterals.ts'
 import { hashExists, hashExistsIn, pullUpSublinks, pullUpSubqueries } from '../subqueries/pull-up.ts'
 import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
@@ -97,7 +97,7 @@ export function planRows(
   planQuery: QueryPlanner,
 ): Planned {
   const estimator = createEstimator(level.shared.catalog, level.shared.sizes, level.shared.peek, level.shared.tester)
-  const pulled = pullUpLockedLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
+  const pulled = pullUpLaterals(level, withoutSingleRows(level, pullUpSubqueries(level, given)))
   const flat = groupSubqueries(level, estimator, withoutUnusedJoins(level, havingAsWhere(level, pulled)))
   const folded = flat.where === undefined ? flat : { ...flat, where: plainCondition(level.shared, flat.where) }
   const joined = pullUpSublinks(level, withAnswers(level, folded))

@@ -7,17 +7,21 @@
  *     q LEFT JOIN LATERAL (SELECT … FROM r WHERE p) l ON c      → q LEFT JOIN r ON p AND c
  *
  * As in PostgreSQL, functions in FROM and subqueries with groups, an order or a limit keep the rows that they gave.
+ *
+ * Without locks only the last is done, and only where p cannot go below r's groups or windows: all of those would be made for each row.
  */
 import type { Expression } from '../../plan/expression.ts'
 import { type Join, NOTHING } from '../../plan/joins.ts'
 import type { FromItem, Query, Relation } from '../../plan/query.ts'
-import { replaceVars } from '../../plan/walk.ts'
+import { replaceVars, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { callsVolatile, conjunction, conjuncts, relationsIn } from '../conditions.ts'
 import type { Level } from '../level.ts'
 import { relationsUnder } from '../recheck.ts'
+import { isRepeatable } from '../repeatable.ts'
 import { tableOidOf } from '../whole-row.ts'
 import { emptied, isSimple, joinAll, lowerOuter, pullUpSubqueries, rewriteQuery, wholeRowsUsed } from './pull-up.ts'
+import { pushConditions } from './pushdown.ts'
 
 /** A lateral relation in the terms of the query around it. */
 interface Body {
@@ -27,19 +31,36 @@ interface Body {
   readonly where: Expression | undefined
 }
 
-export function pullUpLockedLaterals(level: Level, given: Query): Query {
-  if (given.rowLocks.length === 0 || given.relations.length === 1) return given
+export function pullUpLaterals(level: Level, given: Query): Query {
+  if (given.relations.length === 1) return given
+  const locks = given.rowLocks.length > 0
+  if (!locks && (given.command !== 'select' || given.groupingSets !== undefined)) return given
   let query = given
   for (const at of given.from.flatMap(relationsUnder)) {
+    if (!locks && !picksFromSummary(level, query.relations[at])) continue
     const place = placeOf(query.from, at, undefined)
     const body = place && bodyOf(level, query, at)
     if (place === undefined || body === undefined) continue
     const { join } = place
     const isPadded = join?.type === 'left' && isRelation(join.right, at)
+    if (!locks && !isPadded) continue
     query = (isPadded ? outerJoined(level, query, at, body, join) : innerJoined(query, at, body, join)) ?? query
   }
   return query
 }
+
+function picksFromSummary(level: Level, relation: Relation | undefined): boolean {
+  if (relation?.kind !== 'subquery' || !relation.lateral) return false
+  const { relations, where } = relation.query
+  const [only] = relations
+  if (only?.kind !== 'subquery' || relations.length > 1 || !isSummary(only.query)) return false
+  if (!level.shared.applies('pull-up-subqueries') || !isRepeatable(level.shared.catalog, relation)) return false
+  const picks = conjuncts(where).filter((e) => some(e, (node) => node.kind === 'var' && node.level > 0))
+  return picks.length > 0 && pushConditions(level, only.query, 0, picks).query === only.query
+}
+
+const isSummary = ({ groupBy, windows, distinct }: Query): boolean =>
+  groupBy.length > 0 || windows.length > 0 || distinct.kind === 'on'
 
 const isRelation = (item: FromItem, at: number): boolean => item.kind === 'relation' && item.relation === at
 
@@ -123,7 +144,8 @@ function outerJoined(level: Level, query: Query, at: number, body: Body, join: J
   if (matches !== undefined && [...relationsIn(matches)].some((each) => each < base && !inside.includes(each)))
     return undefined
   const table = body.relations.findIndex((each, i) => each.kind === 'table' && isNeverPadded(body.from, base + i))
-  if (table < 0) return undefined
+  const isOwn = (column: Expression): boolean => column.kind === 'var' && column.level === 0 && column.relation >= base
+  if (table < 0 && (query.rowLocks.length > 0 || !body.columns.every(isOwn))) return undefined
   const isThere: Expression = {
     kind: 'is-null',
     arg: tableOidOf(base + table),
@@ -132,9 +154,7 @@ function outerJoined(level: Level, query: Query, at: number, body: Body, join: J
     type: OID.bool,
     typmod: -1,
   }
-  const columns = body.columns.map((column) =>
-    column.kind === 'var' && column.level === 0 && column.relation >= base ? column : onlyWhen(isThere, column),
-  )
+  const columns = body.columns.map((column) => (isOwn(column) ? column : onlyWhen(isThere, column)))
   const from = replaced(query.from, join, { ...join, right: joinAll(body.from, undefined), on: matches })
   return substituted({ ...query, from }, at, body.relations, columns)
 }
