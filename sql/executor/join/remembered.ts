@@ -6,7 +6,7 @@
 import type { Row } from '../../types/value.ts'
 import { cursorOf, Stepping } from '../cursor.ts'
 import { isMemoKey, Memo } from '../memo.ts'
-import { batchBytes } from '../memory/memory.ts'
+import { sampled, wholeRowBytes } from '../memory/memory.ts'
 import { type Cursor, type Execution, type Operator, Pause, type RowBatch, type Steps } from '../operator.ts'
 
 /** For one run of the loop: opens the inner side, whose slots hold these values. Its batches must only be read. */
@@ -33,7 +33,7 @@ function* recorded(inner: Operator, x: Execution, memo: Memo<readonly RowBatch[]
   let bytes = 0
   for (const step of inner.run(x)) {
     if (!(step instanceof Pause) && bytes <= memo.room) {
-      bytes += batchBytes(step)
+      bytes += sampled(step, wholeRowBytes)
       batches.push([...step])
     }
     yield step

@@ -44,12 +44,17 @@ export function sampled<T>(items: readonly T[], bytesOf: (item: T, at: number) =
 }
 
 /** Of a value that is nobody else's. */
-export function heldBytes(value: Value): number {
-  if (typeof value !== 'object' || !isHeapTight()) return valueBytes(value)
-  if (value instanceof ArrayValue) return 80 + ROW_BYTES + sampled(value.elements, heldBytes)
-  if (value instanceof RecordValue) return 60 + heldRowBytes(value.values)
+export const heldBytes = (value: Value): number =>
+  typeof value === 'object' && isHeapTight() ? wholeBytes(value) : valueBytes(value)
+
+/** With its documents, however much room the heap has. */
+function wholeBytes(value: Value): number {
+  if (value instanceof ArrayValue) return 80 + ROW_BYTES + sampled(value.elements, wholeBytes)
+  if (value instanceof RecordValue) return 60 + wholeRowBytes(value.values)
   return value instanceof Jsonb || value instanceof TsVector ? value.weight : valueBytes(value)
 }
+export const wholeRowBytes = (row: Row): number =>
+  row.reduce<number>((sum, value) => sum + wholeBytes(value), ROW_BYTES)
 export const heldRowBytes = (row: Row): number => ROW_BYTES + unsharedBytes(row, undefined)
 
 export function unsharedBytes(row: Row, neighbour: Row | undefined): number {

@@ -43,11 +43,14 @@ export function pullUpLaterals(level: Level, given: Query): Query {
     if (place === undefined || body === undefined) continue
     const { join } = place
     const isPadded = join?.type === 'left' && isRelation(join.right, at)
-    if (!locks && !isPadded) continue
+    // What ON asks of the outer row may spare the subquery its run, or an error.
+    if (!locks && (!isPadded || readsAny(join.on, (relation) => relation !== at))) continue
     query = (isPadded ? outerJoined(level, query, at, body, join) : innerJoined(query, at, body, join)) ?? query
   }
   return query
 }
+
+const EQUALS = 3
 
 function picksFromSummary(level: Level, relation: Relation | undefined): boolean {
   if (relation?.kind !== 'subquery' || !relation.lateral) return false
@@ -56,7 +59,15 @@ function picksFromSummary(level: Level, relation: Relation | undefined): boolean
   if (only?.kind !== 'subquery' || relations.length > 1 || !isSummary(only.query)) return false
   if (!level.shared.applies('pull-up-subqueries') || !isRepeatable(level.shared.catalog, relation)) return false
   const picks = conjuncts(where).filter((e) => some(e, (node) => node.kind === 'var' && node.level > 0))
-  return picks.length > 0 && pushConditions(level, only.query, 0, picks).query === only.query
+  const readsOnly = (e: Expression, isOuter: boolean): boolean =>
+    some(e, (node) => node.kind === 'var') && !some(e, (node) => node.kind === 'var' && node.level > 0 !== isOuter)
+  // Without a key to hash, the join would try every pair.
+  const isKey = (e: Expression): boolean =>
+    e.kind === 'call' &&
+    e.operator !== undefined &&
+    level.shared.catalog.btreeStrategy(e.operator)?.strategy === EQUALS &&
+    [true, false].every((isOuter) => e.args.some((side) => readsOnly(side, isOuter)))
+  return picks.length > 0 && picks.every(isKey) && pushConditions(level, only.query, 0, picks).query === only.query
 }
 
 const isSummary = ({ groupBy, windows, distinct }: Query): boolean =>
