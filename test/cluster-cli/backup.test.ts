@@ -143,7 +143,9 @@ test('a restore fills a folder that has to stay: behind a link, with lost+found 
   symlinkSync(volume, link)
   expect(await cli('restore', archive, link)).toMatchObject({ code: 0 })
   const { files } = (await new Archive(archive).read()).backup
-  expect(readdirSync(volume).sort()).toEqual([...files.map(({ name }) => name), 'lost+found'].sort())
+  expect(readdirSync(volume).sort()).toEqual(
+    [...files.map(({ name }) => name), 'alopex.auto.toml', 'lost+found'].sort(),
+  )
 })
 
 test('a restore removes what a killed one has left beside its new folder', async () => {
