@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance, type JS } from '@duckdb/node-api'
-import { Type, tableFromIPC } from '@uwdata/flechette'
+import { Column, duration, field, list, Table, Type, tableFromIPC, tableToIPC } from '@uwdata/flechette'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
 
@@ -277,4 +277,17 @@ test.each([30, 40])('a group of 37 rows that claims %i is refused', async (rows)
   bytes[bytes.lastIndexOf(Buffer.from([0x16, 2 * 37])) + 1] = 2 * rows
   writeFileSync(file, bytes)
   await expect(readAs('int', file)).rejects.toThrow('are missing')
+})
+
+test.each([0, 1, 2, 3] as const)("Arrow's durations of unit %i go into intervals", async (unit) => {
+  const [db, file] = [await open(), temporaryFile()]
+  const fields = [field('n', duration(unit)), field('one', duration(unit)), field('many', list(duration(unit)))]
+  const empty = fields.map(({ type }) => new Column([], type))
+  const schema = Buffer.from(tableToIPC(new Table({ fields }, empty), { format: 'stream' })!).toString('base64')
+  await duck(`COPY (SELECT n, n AS one, [-n, NULL] AS many FROM (SELECT ${90 * 1000 ** unit}::bigint AS n))
+    TO '${file}' (KV_METADATA {'ARROW:schema': '${schema}'})`)
+  await db.execute(`CREATE DOMAIN pause AS interval; CREATE TABLE t (one pause, many interval[], n bigint);
+    COPY t FROM '${file}' (FORMAT parquet)`)
+  const { rows } = await db.pool.query('SELECT t::text FROM t')
+  expect(rows).toEqual([{ t: `(00:01:30,"{-00:01:30,NULL}",${90 * 1000 ** unit})` }])
 })

@@ -1,9 +1,14 @@
 /**
  * Parquet's lists have no fixed length. Arrow's have, and its readers (pyarrow, Polars) look for a schema of their own in a file's
- * metadata: with it, vectors arrive as fixed-size lists. That schema has to name every column.
+ * metadata: with it, vectors arrive as fixed-size lists. That schema has to name every column. Nor has Parquet durations:
+ * they lie there as plain integers, and only that schema has their unit.
  */
+
 import * as arrow from '@uwdata/flechette'
+import type { FileMetaData } from 'hyparquet'
 import type { Form, Leaf } from './forms.ts'
+
+const SCHEMA_KEY = 'ARROW:schema'
 
 export interface ArrowColumn {
   readonly name: string
@@ -22,7 +27,17 @@ export function arrowSchema(columns: readonly ArrowColumn[]): { key: string; val
   })
   const empty = fields.map(({ type }) => new arrow.Column([], type))
   const bytes = arrow.tableToIPC(new arrow.Table({ fields }, empty), { format: 'stream' })!
-  return { key: 'ARROW:schema', value: Buffer.from(bytes).toString('base64') }
+  return { key: SCHEMA_KEY, value: Buffer.from(bytes).toString('base64') }
+}
+
+/** How many units of the column at this place, or of its lists' elements, make a second; undefined: it has no durations. */
+export function unitsOfSecond({ key_value_metadata: entries }: FileMetaData, place: number): bigint | undefined {
+  const text = entries?.find(({ key }) => key === SCHEMA_KEY)?.value
+  if (text === undefined) return undefined
+  const type = arrow.tableFromIPC(Uint8Array.from(Buffer.from(text, 'base64'))).schema.fields[place]?.type
+  const inner = type !== undefined && 'children' in type ? type.children[0]?.type : type
+  const own = inner?.typeId === arrow.Type.Dictionary ? inner.dictionary : inner
+  return own?.typeId === arrow.Type.Duration ? 1000n ** BigInt(own.unit) : undefined
 }
 
 function typeOf({ type, type_length: length, logical_type: logical, converted_type: converted }: Leaf): arrow.DataType {

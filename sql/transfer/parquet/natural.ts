@@ -100,6 +100,14 @@ function interval(raw: Uint8Array): Value {
   return new Interval(bytes.readInt32LE(0), bytes.readInt32LE(4), bytes.readUInt32LE(8) * 1000)
 }
 
+/** Integers of which so many make a second. */
+export const duration = (unitsOfSecond: bigint): Natural =>
+  as(OID.interval, (raw: bigint) => {
+    const micros = (raw * 1_000_000n) / unitsOfSecond
+    if (micros !== BigInt.asIntN(64, micros)) throw outOfRange('interval')
+    return new Interval(0, 0, int64(micros))
+  })
+
 function half(raw: Uint8Array): Value {
   const bits = raw[0]! | (raw[1]! << 8)
   const [sign, exponent, fraction] = [bits >> 15 === 0 ? 1 : -1, (bits >> 10) & 31, bits & 1023]

@@ -2,6 +2,7 @@
  * Reads a Parquet file's rows for a table: columns find each other by name, and values that lie in the file as their column keeps
  * them are taken as they are; others go by way of text, as in COPY's own formats.
  */
+
 import { randomUUID } from 'node:crypto'
 import { type FileHandle, open, unlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -26,10 +27,11 @@ import { ArrayValue, type Value } from '../../types/value.ts'
 import { allowedNames } from '../column-names.ts'
 import { withLine } from '../csv-and-binary.ts'
 import type { CopyColumn } from '../text-format.ts'
+import { unitsOfSecond } from './arrow.ts'
 import { columnValues, pathsToLeaves } from './columns.ts'
 import { checkFooter, mendRepetitions } from './footer.ts'
 import { isUnsigned32 } from './forms.ts'
-import { type Natural, naturalOf } from './natural.ts'
+import { duration, type Natural, naturalOf } from './natural.ts'
 
 const BATCH_ROWS = 1024
 
@@ -120,7 +122,11 @@ export async function* parquetRows(
   const names = shortened(allowedNames(inFile, wanted))
   checkNames(table, columns, names, isChosen)
   const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
-  const read = sources.map((source) => naturalOf(source).natural)
+  const read = sources.map((source, i) => {
+    const { natural } = naturalOf(source)
+    const mayBeDuration = natural.type === OID.int8 && holdsIntervals(columns[i]!.type, context)
+    return mayBeDuration ? withUnit(natural, metadata, tree.children.indexOf(source)) : natural
+  })
   const takes = columns.map((column, i) => taking(read[i]!, column, context))
   const plain = withRawLeaves(metadata, new Set(sources.flatMap((source) => naturalOf(source).leaves)))
   const plainTree = parquetSchema(plain)
@@ -153,6 +159,21 @@ export async function* parquetRows(
       })
       yield { rows, first: from + 1 }
     }
+  }
+}
+
+function holdsIntervals(type: Type, context: TypeContext): boolean {
+  const inner = type.baseOid ?? (isPlainArray(type) ? type.elementOid : undefined)
+  return inner === undefined ? type.oid === OID.interval : holdsIntervals(context.type(inner), context)
+}
+
+/** As text, any integer would be so many seconds. */
+function withUnit(integers: Natural, metadata: FileMetaData, place: number): Natural {
+  try {
+    const units = unitsOfSecond(metadata, place)
+    return units === undefined ? integers : { ...integers, ...duration(units) }
+  } catch (error) {
+    throw damaged(error, "Arrow's schema: ")
   }
 }
 
