@@ -3,6 +3,7 @@
 import pg from 'pg'
 import { connectTo, isHere } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { SYNC_SCHEMA } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { freePortFrom } from '../free-port.ts'
 import { printTable } from '../printing.ts'
 
@@ -262,10 +263,14 @@ export function printLost(lost: readonly LostRow[]): string {
 
 /** All of it or nothing. What triggers and foreign keys did is among the rows, so they do not run again. */
 function printCommit(commit: readonly LostRow[]): string {
+  // Otherwise a table that has begun to sync since has to hear of its rows.
+  const isNoted = commit.some(({ relation }) => relation.startsWith(`${SYNC_SCHEMA}.`))
   const lines = [
     'BEGIN',
     'SET LOCAL session_replication_role = replica; SET LOCAL alopex.replica_replays = on; SET CONSTRAINTS ALL DEFERRED;',
     'SET LOCAL plpgsql.check_asserts = on; SET LOCAL array_nulls = on; SET LOCAL xmloption = content;',
+    // An earlier release has no such setting.
+    `IF current_setting('alopex.replica_syncs', true) <> '' THEN SET LOCAL alopex.replica_syncs = ${isNoted ? 'off' : 'on'}; END IF;`,
   ]
   for (const { node, committed_at: at, change, relation, row, sql } of commit) {
     // A name may hold line ends, which end a comment.

@@ -10,7 +10,7 @@
 import { setMaxListeners } from 'node:events'
 import { isText, readHistory } from '../../replication/sync/message.ts'
 import { isThere, valuesOf } from '../../replication/sync/values.ts'
-import { STORE } from '../../sql/ddl/tables/sync-schema.ts'
+import { STORE } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { Config, Database } from '../library/alopex.ts'
 import { waitForPeers } from './barrier.ts'
 import { Claim } from './claim.ts'

@@ -1,5 +1,5 @@
 /**
- * A node's own tables (sql/ddl/tables/sync-schema.ts), and the transactions in which they change. Those run one at a time, also among
+ * A node's own tables (sql/catalog/descriptors/sync-schema.ts), and the transactions in which they change. Those run one at a time, also among
  * processes, at REPEATABLE READ: the outbox and the program's tables are seen as of one moment. They wait for no lock of the program's
  * long enough to be part of a deadlock.
  */
@@ -15,7 +15,7 @@ import {
   SYNC_VERSION,
   syncSchema,
   TEXT_FORMS,
-} from '../../sql/ddl/tables/sync-schema.ts'
+} from '../../sql/catalog/descriptors/sync-schema.ts'
 import type { Database } from '../library/alopex.ts'
 import type { Runner } from '../library/runner.ts'
 import type { Claim } from './claim.ts'

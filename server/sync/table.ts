@@ -5,7 +5,7 @@
 import type { Rules } from '../../replication/sync/copy.ts'
 import type { Columns } from '../../replication/sync/names.ts'
 import type { Rule, Values } from '../../replication/sync/values.ts'
-import { type Declaration, outputText, SYNC_TRIGGER } from '../../sql/ddl/tables/sync-schema.ts'
+import { type Declaration, outputText, SYNC_TRIGGER } from '../../sql/catalog/descriptors/sync-schema.ts'
 import type { Runner } from '../library/runner.ts'
 import { SyncError } from './result.ts'
 

@@ -6,10 +6,12 @@
  * A statement finds its row only if what it replaces is still there; without a primary key, one of those that hold the same.
  * Where nobody knows what it replaced, there is only a statement that fails. Of what was created, altered, emptied or dropped only the name is told.
  */
+
 import { type Key, type Oid, oid, type Timestamp } from '../../storage/keys/brand.ts'
 import { PRIMARY_INDEX, readVarint, SPACE } from '../../storage/keys/map.ts'
 import { printKey } from '../../storage/keys/print.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
+import { headOf, nameOfHead } from '../../storage/kv/prepared.ts'
 import { clusteredIndex, keyReader, rowPrefix } from '../access/keys.ts'
 import { objectOf } from '../access/large-objects.ts'
 import { layoutOf, wholeRowReader } from '../access/row.ts'
@@ -18,9 +20,10 @@ import { KIND_OF } from '../catalog/classes.ts'
 import { formatType, quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { valueText } from '../catalog/print/deparse-expression.ts'
 import { decodeDescriptor } from '../catalog/store/codec.ts'
-import { openCatalogStore } from '../catalog/store/store.ts'
+import { type CatalogStore, openCatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
 import { hasByteEquality } from '../catalog/types/collations.ts'
+import { type About, shownName } from '../session/prepared-transactions.ts'
 import { OID, PG_CATALOG } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
@@ -35,7 +38,7 @@ export interface ChangedRow {
   readonly at: Timestamp
   readonly database: string
   readonly relation: string
-  readonly change: 'insert' | 'update' | 'delete' | 'definition'
+  readonly change: 'insert' | 'update' | 'delete' | 'definition' | 'prepare' | 'end'
   /** By column, as text; undefined for definitions. Of a deleted row that is not known, its key at most. */
   readonly row: Readonly<Record<string, string | null>> | undefined
   readonly sql: string
@@ -71,6 +74,7 @@ export async function changedRowReader(
       if (storage !== undefined) tableOf(database, storage)?.noteRefilled(at)
       return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third))
     }
+    if (space === SPACE.prepared) return preparedOf(catalogs, { key, at, value }, before)
     if (space !== SPACE.table) return undefined
     const object = objectOf(oid(database), key)
     if (object !== undefined) return onlyNamed(catalogs.catalog(oid(database)), at, `large object ${object}`)
@@ -90,6 +94,27 @@ function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object
   const kind = KIND_OF.get(classOid) ?? 'object'
   const row = kind === 'relation' ? catalog.relation(object) : undefined
   return onlyNamed(catalog, at, row === undefined ? `${kind} ${object}` : nameOf(catalog, row))
+}
+
+/** One whose end was lost holds its locks again: the rows of its commit would wait for them for ever. */
+function preparedOf(catalogs: CatalogStore, { key, at, value }: RowWrite, before: RowBefore): ChangedRow | undefined {
+  const stored = nameOfHead(key)
+  if (stored === undefined) return undefined
+  const name = quoteLiteral(shownName(stored))
+  const isEnded = value.length === 0
+  const head = isEnded ? before(key, at) : value
+  const about = Buffer.isBuffer(head) ? (JSON.parse(headOf(head).about) as About) : undefined
+  const advice = `transaction ${name} is prepared again: instead of this block, commit it if the block has its rows, or else roll it back`
+  return {
+    at,
+    database: about === undefined ? '' : catalogs.catalog(about.database).databaseName,
+    relation: `transaction ${name}`,
+    change: isEnded ? 'end' : 'prepare',
+    row: undefined,
+    sql: isEnded
+      ? `ASSERT NOT EXISTS (SELECT FROM pg_catalog.pg_prepared_xacts WHERE gid = ${name}), ${quoteLiteral(advice)};`
+      : `RAISE WARNING 'transaction "%" was prepared: its rows are listed only if it was committed', ${name};`,
+  }
 }
 
 function onlyNamed(catalog: CatalogView, at: Timestamp, relation: string): ChangedRow {

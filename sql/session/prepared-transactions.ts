@@ -13,7 +13,7 @@ import { toSqlError } from './sqlstate-of.ts'
 import type { Transaction } from './transaction.ts'
 
 /** What the store keeps about it. */
-interface About {
+export interface About {
   /** The number that it was prepared under. Earlier releases kept none. */
   readonly id?: number
   readonly owner: Oid
@@ -42,7 +42,7 @@ interface Preparing {
 
 const NAME_BYTES = 200 // shorter than this
 const storedName = (name: string): string => Buffer.from(name).toString('latin1')
-const shownName = (stored: string): string => Buffer.from(stored, 'latin1').toString()
+export const shownName = (stored: string): string => Buffer.from(stored, 'latin1').toString()
 
 export class PreparedTransactions {
   readonly #byName = new Map<string, Prepared>()

@@ -17,6 +17,8 @@ export interface Settings {
   readonly checksForeignKeys: boolean
   /** In that role with alopex.replica_replays: no trigger or rule is at work, however it is enabled. */
   readonly isReplaying: boolean
+  /** alopex.replica_syncs: but for those of offline sync. */
+  readonly syncsReplays: boolean
   /** array_nulls: a bare NULL in an array's text is one. */
   readonly arrayNulls: boolean
   /** standard_conforming_strings: in '…' a backslash is a character like others. */
@@ -43,6 +45,7 @@ export const DEFAULT_SETTINGS: Settings = {
   isReplica: false,
   checksForeignKeys: true,
   isReplaying: false,
+  syncsReplays: false,
   arrayNulls: true,
   standardStrings: true,
   nullEquals: false,

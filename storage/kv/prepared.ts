@@ -103,10 +103,19 @@ export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
   return [...found.values()]
 }
 
+/** Of a record's first part; undefined for other keys. */
+export function nameOfHead(key: Key): string | undefined {
+  const name = nameIn(key)
+  return key === preparedKey(name, 0) ? name : undefined
+}
+
+export const headOf = (part: Buffer): Head => JSON.parse(part.toString()) as Head
+const nameIn = (key: Key): string => key.slice(1, key.indexOf('\0', 1))
+
 export function readHeads(kv: Kv): ReadonlyMap<string, Head> {
   const heads = new Map<string, Head>()
   eachPart(kv, (name, _, part) => {
-    if (!heads.has(name)) heads.set(name, JSON.parse(part.toString()) as Head)
+    if (!heads.has(name)) heads.set(name, headOf(part))
   })
   return heads
 }
@@ -117,7 +126,7 @@ function eachPart(kv: Kv, visit: (name: string, key: Key, part: Buffer) => void)
   const scanner = reader.scan(PREPARED)
   try {
     for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS))
-      for (const { key, value } of rowsOf(page)) visit(key.slice(1, key.indexOf('\0', 1)), key, value)
+      for (const { key, value } of rowsOf(page)) visit(nameIn(key), key, value)
   } finally {
     scanner.close()
     reader.rollback()

@@ -85,6 +85,7 @@ const settings: fc.Arbitrary<Settings> = fc.record({
   isReplica: fc.constant(false),
   checksForeignKeys: fc.constant(true),
   isReplaying: fc.constant(false),
+  syncsReplays: fc.constant(false),
   arrayNulls: fc.constant(true),
   standardStrings: fc.constant(true),
   nullEquals: fc.constant(false),

@@ -79,4 +79,47 @@ test('every lost change is listed, and none is replayed over a newer one', { tim
   ])
 })
 
+test('prepared transactions are named, and sync notes each replayed row once', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--replication', 'async', '-c', 'max_prepared_transactions=5')
+  await ask(
+    first,
+    `create table t (id int primary key); insert into t values (1); create table later (id int primary key);
+     create table synced (id int primary key) with (alopex.sync = on)`,
+  )
+  await ask(first, "begin; delete from t; prepare transaction 'it''s 100 %'")
+  await ask(first, "begin; insert into t values (2); prepare transaction 'undone'")
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await waitForReplicas(first, '100ms')
+  await second.kill()
+  await untilAnswer(first, "select state from alopex_nodes where name = 'second'", [['unreachable']])
+  for (const text of [
+    "commit prepared 'it''s 100 %'",
+    "rollback prepared 'undone'",
+    "begin; insert into t values (3); prepare transaction 'über'",
+    'insert into later values (1)',
+    'insert into synced values (1)',
+  ])
+    await ask(first, text).then(() => ask(first, 'select pg_sleep(0.002)'))
+  await first.kill()
+
+  await second.start()
+  await cli(second, 'replication', 'promote', '--force')
+  await ask(second, 'alter table later set (alopex.sync = on)')
+  await first.start()
+  await untilAnswer(first, 'select count(*) > 0 from alopex_lost', [[true]])
+  const { lost } = await lostChanges({ host: '127.0.0.1', port: second.port, user: 'postgres', database: 'postgres' })
+  expect(lost.slice(0, 4).map(({ change, relation }) => `${change} ${relation}`)).toEqual([
+    "end transaction 'it''s 100 %'",
+    'delete public.t',
+    "end transaction 'undone'",
+    "prepare transaction 'über'",
+  ])
+  const refusals: string[] = []
+  for (const block of blocksOf(lost)) await ask(second, block).catch(({ message }) => refusals.push(message))
+  expect(refusals).toEqual(Array(2).fill(expect.stringContaining('is prepared again')))
+  const noted = await ask(second, 'select table_name from alopex_sync.outbox order by 1')
+  expect(noted.flat()).toEqual([expect.stringMatching(/later$/), expect.stringMatching(/synced$/)])
+})
+
 const blocksOf = (lost: readonly LostRow[]): readonly string[] => printLost(lost).match(/^DO .*?^END \$lost\$;/gms)!

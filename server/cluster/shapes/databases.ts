@@ -12,7 +12,7 @@ import {
   SUBSCRIPTION_TABLE,
   SUBSCRIPTIONS,
 } from '../../../sql/catalog/descriptors/subscription-schema.ts'
-import { SYNC_TRIGGER } from '../../../sql/ddl/tables/sync-schema.ts'
+import { SYNC_TRIGGER } from '../../../sql/catalog/descriptors/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import { Config } from '../../library/config.ts'

@@ -6,8 +6,10 @@
  *
  * Rows that have swapped their values have no such order.
  */
+
 import type { RowBefore } from '../../../sql/embedded/changed-rows.ts'
 import type { Row } from '../../../storage/engine/page.ts'
+import { SPACE } from '../../../storage/keys/map.ts'
 
 export function inReplayOrder(writes: readonly Row[], before: RowBefore): Row[] {
   const byKey = new Map<string, Row>(writes.map((write) => [write.key, write]))
@@ -22,7 +24,7 @@ export function inReplayOrder(writes: readonly Row[], before: RowBefore): Row[] 
 
   const seen = new Set<Row>()
   const ordered: Row[] = []
-  for (const first of writes.toSorted(removalsFirst)) {
+  for (const first of writes.toSorted((a, b) => rankOf(a) - rankOf(b))) {
     const waiting = seen.has(first) ? [] : [first]
     for (let last = waiting.at(-1); last !== undefined; last = waiting.at(-1)) {
       seen.add(last)
@@ -34,5 +36,5 @@ export function inReplayOrder(writes: readonly Row[], before: RowBefore): Row[] 
   return ordered
 }
 
-/** What an exclusion constraint guards may be free only then. */
-const removalsFirst = (a: Row, b: Row): number => Math.sign(a.value.length) - Math.sign(b.value.length)
+/** What an exclusion constraint guards may be free only after the removals. A prepared transaction's end guards all its rows. */
+const rankOf = ({ key, value }: Row): number => (key.charCodeAt(0) === SPACE.prepared ? -1 : Math.sign(value.length))

@@ -4,11 +4,11 @@
  */
 import type { AlterTableCmd } from '@pgsql/types'
 import type { RelationRow, TriggerRow } from '../../catalog/catalog.ts'
+import { SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { current, type Ddl, warning } from '../context.ts'
 import { fullName } from '../query.ts'
 import { argumentsOf, keyText, runAsSync } from './sync.ts'
-import { SYNC_TRIGGER } from './sync-schema.ts'
 
 export const isOfSync = (table: RelationRow, { name }: TriggerRow): boolean =>
   argumentsOf(table) !== undefined && [SYNC_TRIGGER, `${SYNC_TRIGGER}_truncate`].includes(name)

@@ -11,6 +11,17 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { REGIONS, REPLICAS } from '../../catalog/descriptors/placement-options.ts'
+import {
+  type Declaration,
+  outputText,
+  PLAIN,
+  POLICIES,
+  SYNC_SCHEMA,
+  SYNC_TRIGGER,
+  syncSchema,
+  syncTriggers,
+  TEXT_FORMS,
+} from '../../catalog/descriptors/sync-schema.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { some } from '../../plan/walk.ts'
 import { asOwner } from '../../routines/rights.ts'
@@ -24,17 +35,6 @@ import { requireColumn } from '../alter-target.ts'
 import { current, type Ddl, itemsOf, lockName, lockRelation, warning } from '../context.ts'
 import { fullName, quoted } from '../query.ts'
 import { optionName, textOf } from './options.ts'
-import {
-  type Declaration,
-  outputText,
-  PLAIN,
-  POLICIES,
-  SYNC_SCHEMA,
-  SYNC_TRIGGER,
-  syncSchema,
-  syncTriggers,
-  TEXT_FORMS,
-} from './sync-schema.ts'
 
 const LISTS = new Map<string, 'counters' | 'sets' | 'except'>([
   ['sync_counters', 'counters'],

@@ -11,6 +11,7 @@
 
 import { namesSystemColumns } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
+import { SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { collationPart } from '../../plan/collation.ts'
@@ -365,9 +366,13 @@ export function triggersOf(table: RelationRow, x: Execution, env: CompileEnv): T
 
 function firingTriggers(table: RelationRow, settings: Execution['context']['settings']): readonly TriggerRow[] {
   if (table.triggers === undefined) return []
-  const { isReplica, isReplaying } = settings
+  const { isReplica, isReplaying, syncsReplays } = settings
   return table.triggers
-    .filter(({ enabled }) => !isReplaying && (enabled === 'A' || enabled === (isReplica ? 'R' : 'O')))
+    .filter(
+      ({ enabled, name }) =>
+        (!isReplaying || (syncsReplays && name === SYNC_TRIGGER)) &&
+        (enabled === 'A' || enabled === (isReplica ? 'R' : 'O')),
+    )
     .sort((a, b) => (a.name < b.name ? -1 : 1))
 }
 

@@ -172,6 +172,9 @@ const OWN: readonly SettingDefinition[] = [
   ownParameter('alopex.replica_replays', 'bool', 'off', 'Rests all triggers and rules in the role replica.', {
     context: 'superuser',
   }),
+  ownParameter('alopex.replica_syncs', 'bool', 'off', 'Lets offline sync note the rows that are replayed.', {
+    context: 'superuser',
+  }),
   ownParameter('alopex.replica_applies_rows', 'bool', 'off', 'Rests statement triggers in the role replica.', {
     context: 'superuser',
   }),

@@ -38,6 +38,7 @@ const OF_PLANS: ReadonlySet<string> = new Set([
   'session_replication_role',
   'alopex.replica_checks_keys',
   'alopex.replica_replays',
+  'alopex.replica_syncs',
 ])
 
 /** One number for equal texts, in all sessions: they share bound statements. */
@@ -457,6 +458,9 @@ export class SessionSettings {
         this.live.isReplica = this.get('session_replication_role') === 'replica'
         this.live.checksForeignKeys = !this.live.isReplica || this.bool('alopex.replica_checks_keys')
         this.live.isReplaying = this.live.isReplica && this.bool('alopex.replica_replays')
+        break
+      case 'alopex.replica_syncs':
+        this.live.syncsReplays = this.bool(name)
         break
       case 'xmloption':
         this.live.xmlOption = this.get(name)
