@@ -291,3 +291,24 @@ test.each([0, 1, 2, 3] as const)("Arrow's durations of unit %i go into intervals
   const { rows } = await db.pool.query('SELECT t::text FROM t')
   expect(rows).toEqual([{ t: `(00:01:30,"{-00:01:30,NULL}",${90 * 1000 ** unit})` }])
 })
+
+/** By pyarrow, with `data_page_version='2.0'` and without a dictionary. Its header leaves empty lists out of the NULLs. */
+const SECOND_VERSION = `
+  UEFSMRUGFSwVLFwVCBUAFQgVABUIFQQSHBgIAgAAAAAAAAAYCAEAAAAAAAAAFgAoCAIAAAAAAAAAGAgBAAAAAAAAABERAAAACAADDAgAAQAAAAAAAAAC
+  AAAAAAAAABUEGVw1ABgGc2NoZW1hFQIANQIYAXgVAhUGTDwAAAA1BBgEbGlzdBUCADUCGAdlbGVtZW50FQIAFQQlAhgBYQAWCBkcGRwmABwVBBklBgAZ
+  SAF4BGxpc3QHZWxlbWVudAFhFQIWCBa0ARa0ASYIPBgIAgAAAAAAAAAYCAEAAAAAAAAAFgAoCAIAAAAAAAAAGAgBAAAAAAAAABERABkcFQAVABUCADwp
+  JggAGVYCAgAABAAAABa0ARYIJggWtAEAGRwYDEFSUk9XOnNjaGVtYRigAi8vLy8vOUFBQUFBUUFBQUFBQUFLQUF3QUJnQUZBQWdBQ2dBQUFBQUJCQUFN
+  QUFBQUNBQUlBQUFBQkFBSUFBQUFCQUFBQUFFQUFBQUVBQUFBcVAvLy93QUFBUXdVQUFBQUdBQUFBQVFBQUFBQkFBQUFFQUFBQUFFQUFBQjRBQUFBMVAv
+  Ly85RC8vLzhBQUFFTkZBQUFBQ0FBQUFBRUFBQUFBUUFBQUNnQUFBQUVBQUFBYVhSbGJRQUFBQUFFQUFRQUJBQUFBQkFBRkFBSUFBWUFCd0FNQUFBQUVB
+  QVFBQUFBQUFBQkFoQUFBQUFjQUFBQUJBQUFBQUFBQUFBQkFBQUFZUUFBQUFnQURBQUlBQWNBQ0FBQUFBQUFBQUZBQUFBQQAYIHBhcnF1ZXQtY3BwLWFy
+  cm93IHZlcnNpb24gMjUuMC4wGRwcAAAAGwIAAFBBUjE=`
+
+test('empty and NULL lists keep their places, in pages of the second version and in structs', async () => {
+  const [db, lists, structs] = [await open(), temporaryFile(), temporaryFile()]
+  writeFileSync(lists, Buffer.from(SECOND_VERSION, 'base64'))
+  await duck(`COPY (SELECT {'a': NULL::int[], 'b': NULL::struct(c int)} AS x) TO '${structs}'`)
+  await db.execute('CREATE TABLE t (x json)')
+  for (const file of [lists, structs]) await db.execute(`COPY t FROM '${file}' (FORMAT parquet)`)
+  const { rows } = await db.pool.query('TABLE t')
+  expect(rows.map(({ x }) => x)).toEqual([[{ a: 1 }], [], null, [{ a: 2 }], { a: null, b: null }])
+})

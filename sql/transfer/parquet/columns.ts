@@ -2,16 +2,18 @@
  * One column's values in one group of rows. Each leaf of the column has a chunk of pages in the file, which is read, checked
  * (pages.ts) and decoded; the leaves of a nested column are then put together.
  */
+
 import { gunzipSync } from 'node:zlib'
 import type { AsyncBuffer, CompressionCodec, Compressors, DecodedArray, RowGroup, SchemaTree } from 'hyparquet'
 import { assembleNested } from 'hyparquet/src/assemble.js'
-import { readColumn } from 'hyparquet/src/column.js'
-import { DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
+import { readPage } from 'hyparquet/src/column.js'
+import { convert, DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
 import { readVarInt } from 'hyparquet/src/thrift.js'
+import type { ColumnDecoder } from 'hyparquet/src/types.js'
 import { flatten } from 'hyparquet/src/utils.js'
 import { compressors } from 'hyparquet-compressors'
 import { PARSERS } from './nested.ts'
-import { checkNullCount, checkPages, readerOf } from './pages.ts'
+import { type Checked, checkNullCount, checkPages, readerOf } from './pages.ts'
 
 const parsers = { ...DEFAULT_PARSERS, ...PARSERS }
 
@@ -52,18 +54,26 @@ export async function columnValues(
     const { type, codec } = chunk
     const once = unpackingOnce(codec)
     const decoder = { pathInSchema: path, type, element, schemaPath, codec, parsers, compressors: once, utf8: false }
-    checkNullCount(checkPages(bytes, chunk, decoder, rows), chunk, decoder, writer)
-    const { data } = readColumn(
-      readerOf(bytes),
-      { groupStart: 0, selectStart: 0, selectEnd: rows, groupRows: rows },
-      decoder,
-    )
-    values.set(path.join('.'), flatten(data))
+    const { nulls, pages } = checkPages(bytes, chunk, decoder, rows)
+    checkNullCount(nulls, chunk, decoder, writer)
+    values.set(path.join('.'), decoded(pages, decoder))
   }
   assembleNested(values, column, parsers)
   const whole = values.get(column.element.name)
   if (whole?.length !== rows) throw new Error('values are missing')
   return whole
+}
+
+function decoded(pages: Checked['pages'], decoder: ColumnDecoder): DecodedArray {
+  const parts: DecodedArray[] = []
+  let dictionary: DecodedArray | undefined
+  for (const { header, page } of pages) {
+    // A list may go on from one page to the next: then the last part grows.
+    const data = readPage(readerOf(page), header, decoder, dictionary, parts.at(-1), 0).data!
+    if (header.type === 'DICTIONARY_PAGE') dictionary = convert(data, decoder)
+    else if (data !== parts.at(-1) && data.length > 0) parts.push(data)
+  }
+  return flatten(parts)
 }
 
 /** For one chunk, whose pages are gone through twice. */

@@ -81,7 +81,8 @@ function elementsIn(tree: SchemaTree): SchemaTree {
 function objectOf(object: object, tree: SchemaTree | undefined): string {
   const [keys, values] = tree !== undefined && isMapLike(tree) ? tree.children[0]!.children : []
   const members = Object.entries(object).flatMap(([name, value]) => {
-    if (value === undefined) return []
+    // Only a variant can lack a member.
+    if (value === undefined && tree === undefined) return []
     const inner = values ?? tree?.children.find(({ element }) => element.name === name)
     return `${JSON.stringify(keys === undefined ? name : keyOf(name, keys.element))}:${jsonOf(value, inner)}`
   })

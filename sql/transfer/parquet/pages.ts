@@ -28,15 +28,23 @@ function demand(holds: boolean, damage: string): asserts holds {
   if (!holds) throw new Error(damage)
 }
 
-/** Throws an Error that says what is wrong. Gives the number of NULLs and empty lists. */
-export function checkPages(bytes: Uint8Array, chunk: ColumnMetaData, decoder: ColumnDecoder, rows: number): number {
+export interface Checked {
+  /** With empty lists. */
+  readonly nulls: number
+  readonly pages: readonly { readonly header: PageHeader; readonly page: Uint8Array }[]
+}
+
+/** Throws an Error that says what is wrong. */
+export function checkPages(bytes: Uint8Array, chunk: ColumnMetaData, decoder: ColumnDecoder, rows: number): Checked {
   const reader = readerOf(bytes)
   const seen = { levels: 0, rows: 0, values: 0 }
+  const pages: Checked['pages'][number][] = []
   let dictionarySize = 0
   while (seen.levels < chunk.num_values) {
     demand(reader.offset < bytes.length, MISSING)
     const header = parquetHeader(reader)
     const page = take(reader, header.compressed_page_size)
+    pages.push({ header, page })
     demand(header.crc === undefined || header.crc === (crc32(page) | 0), 'a page does not match its checksum')
     if (header.type === 'DICTIONARY_PAGE' && header.dictionary_page_header !== undefined) {
       dictionarySize = header.dictionary_page_header.num_values
@@ -50,7 +58,7 @@ export function checkPages(bytes: Uint8Array, chunk: ColumnMetaData, decoder: Co
   demand(seen.rows === rows && seen.levels === Number(chunk.num_values), LEFT_OVER)
   const stated = chunk.size_statistics?.definition_level_histogram?.at(-1)
   demand(stated === undefined || Number(stated) === seen.values, MISCOUNTED)
-  return seen.levels - seen.values
+  return { nulls: seen.levels - seen.values, pages }
 }
 
 /** Writers disagree on what counts as NULL in a nested column. */
@@ -80,6 +88,8 @@ function checkDataPage(page: Uint8Array, header: PageHeader, decoder: ColumnDeco
   if (second !== undefined) {
     const stated = levels - second.num_nulls
     demand(isFlat(decoder) ? values === stated : values <= stated && stated <= levels, MISCOUNTED)
+    // Arrow leaves some empty lists out of this count, and hyparquet would look for their values.
+    second.num_nulls = levels - values
   }
   const rest =
     second === undefined || second.is_compressed === false
