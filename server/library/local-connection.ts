@@ -40,7 +40,7 @@ interface Statement {
 interface Binding {
   readonly portal?: string
   readonly statement?: string
-  readonly values?: readonly unknown[]
+  readonly values?: readonly unknown[] | null
   readonly valueMapper?: (value: unknown) => Buffer | string | null
 }
 interface Named {
@@ -123,47 +123,54 @@ export class LocalConnection extends EventEmitter implements Sink {
     })
     this.#runSoon()
   }
-  parse({ name = '', text, types }: Statement): void {
+  // Wherever something may be left out, node-postgres takes null as well.
+  parse({ name, text, types }: Statement): void {
     // Queries also carry the parsers of their results under this name.
     const parameters = Array.isArray(types) ? types : []
-    this.#add(false, (session) => after(session.parse(name, text, parameters), () => void this.emit('parseComplete')))
+    this.#add(false, (session) =>
+      after(session.parse(name ?? '', text, parameters), () => void this.emit('parseComplete')),
+    )
   }
-  bind({ portal = '', statement = '', values = [], valueMapper = (value) => value as string }: Binding): void {
+  bind({ portal, statement, values, valueMapper = (value) => value as string }: Binding): void {
     // Taken now: the program may change them.
-    const taken = values.map(valueMapper)
+    const taken = values?.map(valueMapper) ?? []
     const formats = taken.some(Buffer.isBuffer)
       ? taken.map((value) => (Buffer.isBuffer(value) ? BINARY : TEXT))
       : NO_FORMATS
     const bytes = taken.map((value) => (typeof value === 'string' ? Buffer.from(value) : value))
     this.#add(false, (session) => {
       this.#fields = undefined
-      return after(session.bind(portal, statement, formats, bytes, NO_FORMATS), () => void this.emit('bindComplete'))
+      return after(
+        session.bind(portal ?? '', statement ?? '', formats, bytes, NO_FORMATS),
+        () => void this.emit('bindComplete'),
+      )
     })
   }
-  describe({ type, name = '' }: Named): void {
+  describe({ type, name }: Named): void {
     this.#add(false, (session) => {
       const tell = (fields: readonly Field[] | undefined): void => {
         if (fields === undefined) this.emit('noData')
         else this.#describe(fields)
       }
-      if (type === 'P') return after(session.describePortal(name), ({ fields }) => tell(fields))
-      return after(session.describeStatement(name), ({ parameters, fields }) => {
+      if (type === 'P') return after(session.describePortal(name ?? ''), ({ fields }) => tell(fields))
+      return after(session.describeStatement(name ?? ''), ({ parameters, fields }) => {
         this.emit('parameterDescription', { dataTypeIDs: parameters })
         tell(fields)
       })
     })
   }
-  execute({ portal = '', rows = 0 }: { readonly portal?: string; readonly rows?: number }): void {
+  execute(asked?: { readonly portal?: string; readonly rows?: number }): void {
+    const [portal, rows] = [asked?.portal ?? '', asked?.rows ?? 0]
     this.#add(false, (session) => {
       this.#isSimple = false
       this.#portal = portal
       return session.execute(portal, rows, this)
     })
   }
-  close({ type, name = '' }: Named): void {
+  close({ type, name }: Named): void {
     this.#add(false, (session) => {
-      if (type === 'S') session.closeStatement(name)
-      else session.closePortal(name)
+      if (type === 'S') session.closeStatement(name ?? '')
+      else session.closePortal(name ?? '')
       this.emit('closeComplete')
     })
   }

@@ -12,6 +12,19 @@ import type { Outcome, Target, Values } from './runner.ts'
 const calling = new AsyncLocalStorage<Scope>()
 let savepoints = 0
 
+const WARNING_MS = 10_000
+const watched = new WeakSet<Promise<void>>()
+
+/** Nobody can tell a savepoint that takes its time from one that waits for this very caller, so there is only a warning. */
+function waitFor(savepoint: Promise<void>): Promise<void> {
+  if (watched.has(savepoint)) return savepoint
+  watched.add(savepoint)
+  const warning = `a statement has waited ${WARNING_MS / 1000} s for a savepoint of its transaction. If the savepoint awaits that statement, neither will end: await it before tx.transaction()`
+  const timer = setTimeout(() => process.emitWarning(warning), WARNING_MS)
+  void savepoint.then(() => clearTimeout(timer))
+  return savepoint
+}
+
 export class Scope implements Target {
   readonly #session: Target
   /** The enclosing scope, or the pool: it takes what is asked once this one is committed. */
@@ -27,14 +40,14 @@ export class Scope implements Target {
 
   async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     const scope = this.#ofCaller()
-    while (scope.#inner !== undefined) await scope.#inner
+    while (scope.#inner !== undefined) await waitFor(scope.#inner)
     if (scope.#isRolledBack) throw ended()
     return (scope.#state === 'open' ? this.#session : scope.#around).run(text, values, isSingle)
   }
 
   async savepoint<T>(work: (scope: Scope) => Promise<T>): Promise<T> {
     const around = this.#ofCaller()
-    while (around.#inner !== undefined) await around.#inner
+    while (around.#inner !== undefined) await waitFor(around.#inner)
     if (around.#isRolledBack || around.#state !== 'open') throw ended()
     let leave!: () => void
     around.#inner = new Promise((resolve) => {
