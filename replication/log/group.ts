@@ -129,6 +129,7 @@ export class Group {
       appliesUnsaved: false,
       stepsDownWhenRemoved: true,
       sendsTogether: true,
+      heartbeatsOvertake: true,
     })
     this.#commits = new Commits(this.#raft)
     this.#rows = new Rows(this.#commits)

@@ -61,6 +61,8 @@ export interface RaftOptions {
    * entries, or when the host calls `sendDeferred`.
    */
   readonly sendsTogether?: boolean
+  /** A heartbeat's answer is no sign that the entries sent before it were lost. */
+  readonly heartbeatsOvertake?: boolean
   /** Tests only: believe every change of members. */
   readonly believesChanges?: boolean
 }
@@ -766,13 +768,24 @@ export class Raft {
     const progress = this.progress.get(from)
     if (this.role !== 'leader' || progress === undefined) return
     progress.isActive = true
-    progress.isWaiting = false
-    if (progress.match < this.log.lastIndex || progress.state === 'probe') this.#append(from, true)
+    if (!this.#probeAgain(from, progress)) {
+      progress.isWaiting = false
+      if (progress.match < this.log.lastIndex || progress.state === 'probe') this.#append(from, true)
+    }
     // It does not stand before it has applied a change of members, and nothing is written until it does.
     if (from === this.#transferTo && progress.match === this.log.lastIndex) this.#send(from, { kind: 'stand' })
     if (round === 0) return
     this.#reads.answered(from, round)
     this.#confirmReads()
+  }
+
+  /** Without its entries, which may still be on their way. False: it was not the moment. */
+  #probeAgain(to: NodeId, { state, isWaiting, next }: Progress): boolean {
+    if (this.#options.heartbeatsOvertake !== true || state !== 'probe' || !isWaiting || next <= 1) return false
+    const term = this.log.termAt(next - 1)
+    if (term === undefined) return false
+    this.#send(to, { kind: 'append', previous: { index: next - 1, term }, entries: [], commit: this.log.committed })
+    return true
   }
 
   #confirmReads(): void {

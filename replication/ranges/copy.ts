@@ -79,7 +79,7 @@ export class Copy {
   /** `busyLooks`: so much longer a page may take. */
   look(busyLooks: number): void {
     const asking = this.#asking
-    if (asking === undefined) return
+    if (asking === undefined || this.#host.traffic?.isArriving(this.#from) === true) return
     if (++asking.looks >= PATIENT_LOOKS + busyLooks) this.cancel()
     else if (asking.looks % (AGAIN_LOOKS + busyLooks) === 0) this.#ask(asking.wanted)
   }

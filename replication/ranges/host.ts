@@ -1,4 +1,5 @@
 /** What the parts of this folder are given by their node. */
+
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
@@ -7,6 +8,7 @@ import type { Whereabouts } from '../../storage/router/whereabouts.ts'
 import type { Group } from '../log/group.ts'
 import type { Members } from '../raft/message.ts'
 import type { Timing } from '../raft/timing.ts'
+import type { Mesh } from '../transport/mesh.ts'
 import type { RangeMessage } from './messages.ts'
 
 /** Whatever waits or repeats is looked at so often. Time is counted in looks: a node that was held up has its messages still unread. */
@@ -34,6 +36,8 @@ export interface Host {
   /** Of all logs together, where it is not the default. */
   readonly keptBytes?: number
   send(to: NodeId, message: RangeMessage): void
+  /** Tells a slow message from a lost one. Without it only time does. */
+  readonly traffic?: Pick<Mesh, 'breaks' | 'isArriving'>
   /** What every member understands (../transport/version.ts). */
   version(): number
   /** How long a commit waits for a range that has no leader. */

@@ -28,6 +28,8 @@ const AGAIN_MS = 10
 const PATIENT_LOOKS = 2
 /** So many looks an answer waits for this node's own copy. Then others' copies are read until it has caught up. */
 const NEAR_LOOKS = 4
+/** Sending more again would choke a slow link. Over unbroken connections that waits for a multiple of the patience. */
+const REPEATED = { bytesMax: 16 << 10, patiences: 256 }
 
 export interface LinkOptions {
   readonly range: RangeId
@@ -44,6 +46,9 @@ export interface LinkOptions {
   whole(): readonly NodeId[]
   settledAt(number: number): number | undefined
   send(to: NodeId, message: Request | Peek): void
+  /** As of the mesh; undefined: any message may be lost. */
+  breaks(node: NodeId): number | undefined
+  isArriving(node: NodeId): boolean
   /** Another coordinator has begun. */
   superseded(): void
 }
@@ -89,6 +94,8 @@ export class Link implements RangeLog, FarLog {
   /** Who has been sent all that is pending. Otherwise the first alone is sent, until that is answered. */
   #sentTo: NodeId | undefined
   #triedAt: NodeId | undefined
+  /** With the leader, when the first request without an answer was sent, or before. */
+  #breaks: number | undefined
   #isRetrying = false
   /** Since something was last answered. */
   #looks = 0
@@ -123,6 +130,7 @@ export class Link implements RangeLog, FarLog {
     const first = this.#unanswered
     this.#sentTo = undefined
     this.#triedAt = this.#options.leader()
+    this.#breaks = this.#triedAt && this.#options.breaks(this.#triedAt)
     if (first !== undefined && this.#triedAt !== undefined) this.#options.send(this.#triedAt, first.request)
   }
 
@@ -188,13 +196,20 @@ export class Link implements RangeLog, FarLog {
       if (leader === undefined) {
         this.#peeking.delete(id)
         peeking.reject(rangeAway(this.#options.range))
-      } else if (peeking.looks % patience === 0) this.#options.send(leader, peeking.peek)
+      } else if (peeking.looks % patience === 0 && !this.#options.isArriving(leader))
+        this.#options.send(leader, peeking.peek)
     }
     if (this.#pending.length === 0 || ++this.#looks < patience) return
     if (this.#looks >= NEAR_LOOKS) this.applied(false)
     if (this.#unanswered === undefined) return
     if (leader === undefined) this.#giveUp(rangeAway(this.#options.range))
-    else if (this.#looks % patience === 0) this.#try()
+    else if (this.#looks % (patience * (this.#isMuchUnderWay(leader) ? REPEATED.patiences : 1)) === 0) this.#try()
+  }
+
+  #isMuchUnderWay(leader: NodeId): boolean {
+    if (leader !== this.#triedAt || leader !== (this.#sentTo ?? leader)) return false
+    if (this.#breaks === undefined || this.#breaks !== this.#options.breaks(leader)) return false
+    return this.#pending.reduce((sum, { request }) => sum + request.data.length, 0) > REPEATED.bytesMax
   }
 
   #giveUp(error: KvError): void {

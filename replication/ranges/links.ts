@@ -122,6 +122,8 @@ export class Links {
         return settled?.[0] === number ? settled[1] : undefined
       },
       send: (to, message) => send(to, { ...message, range }),
+      breaks: (node) => this.#host.traffic?.breaks(node),
+      isArriving: (node) => this.#host.traffic?.isArriving(node) === true,
       superseded: () => {
         this.#closeLinks()
         resign(`range ${range} has heard of a later coordinator`)

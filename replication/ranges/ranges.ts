@@ -271,7 +271,8 @@ export class RangeGroups {
   #lookSoon(): void {
     this.#cancelLook = this.#host.clock.after(LOOK_MS, () => {
       this.#lookSoon()
-      this.#systemLooks--
+      const { system, traffic } = this.#host
+      if (system.leader === undefined || traffic?.isArriving(system.leader) !== true) this.#systemLooks--
       const ended = [...this.#replicas.entries.values()].filter(({ endedAt }) => endedAt !== undefined)
       for (const id of this.#complete.keys()) if (!this.#replicas.entries.has(id)) this.#complete.delete(id)
       if (ended.length > 0) this.#replicas.follow()

@@ -75,6 +75,11 @@ export class FrameReader {
     this.frameBytesMax = frameBytesMax
   }
 
+  /** Something has come that `next` has not given. */
+  get hasRest(): boolean {
+    return this.#bytes > 0
+  }
+
   push(chunk: Buffer): void {
     this.#chunks.push(chunk)
     this.#bytes += chunk.length

@@ -6,18 +6,21 @@
  *     dialler  ──▶ { protocol, cluster, from, to, instance, nonce, proof, version, introduction }
  *     listener ──▶ { proof, version, instance }                then messages, one way, and signs of life the other way
  *
+ * Short messages that must not wait behind megabytes, such as heartbeats, overtake them: they go the way of the signs of life.
  * A message is lost when there is no connection: Raft sends again. Nodes that are reached from other machines speak TLS, each side
  * with a certificate of the cluster (certificate.ts): whoever has none is not even greeted. On one machine they do without.
  * A member is whoever answers at its address: while that process lives, another with its number (a copy of its folder) is not heard.
  * Anybody is told the node's port for clients, where newcomers ask to be let in.
  */
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import * as tls from 'node:tls'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import { type Credentials, memberCredentials } from './certificate.ts'
+import { Outbox, onFrames, write } from './frame-socket.ts'
 import { encodeFrame, FRAME_BYTES_MAX, FrameReader } from './frames.ts'
-import { VERSION, versionOf } from './version.ts'
+import { OVERTAKING_VERSION, VERSION, versionOf } from './version.ts'
 
 /** Of the greeting itself. What can be said afterwards has a version (version.ts). */
 const PROTOCOL = 2
@@ -32,9 +35,6 @@ const ALIVE_MS = 1000
 const SILENT_TIMES_MAX = 5
 /** Two may be of a process that has died: one was read before, and one still on its way. */
 const OUTLIVED_SIGNS = 3
-/** What waits for a slow node beyond this is dropped: it gets it again when it answers. */
-const BUFFERED_BYTES_MAX = 256 << 20
-const COPIED_BYTES_MAX = 256 << 10
 
 /** Where a node listens for the others. */
 export interface MeshAddress {
@@ -54,6 +54,8 @@ export interface MeshOptions {
   /** That node has dialled this one, and proved itself. Earlier releases say nothing of themselves. */
   introduced?(node: NodeId, introduction: object): void
   received(message: unknown, from: NodeId): void
+  /** Whether it may arrive before, or after, the other kinds. Not together with `answers`. */
+  overtakes?(message: object): boolean
   /** That node's connection to this one has ended. */
   lost(node: NodeId): void
   /** That node is in touch with another process that has this one's number. */
@@ -85,12 +87,34 @@ interface Greeting extends Partial<Pick<Hello, 'nonce' | 'proof' | 'version' | '
   readonly isDouble?: true
 }
 
+/** A connection that another node has made. */
+interface Heard {
+  readonly socket: Socket
+  readonly reader: FrameReader
+  /** For what overtakes; undefined: that node would not take it. */
+  readonly back: Outbox | undefined
+  readonly instance: string | undefined
+  /** When its last message came, and its last bytes. */
+  at: number
+  bytesAt: number
+}
+
+/** What a Peer needs of its mesh. */
+interface Dialler {
+  readonly options: MeshOptions
+  readonly instance: string
+  credentials(): Credentials
+  overtook(message: unknown): void
+  mayHaveLost(): void
+}
+
 export class Mesh {
   readonly #instance = randomBytes(8).toString('hex')
   readonly #options: MeshOptions
   readonly #credentials: () => Credentials
   #server: Server | undefined
-  readonly #heard = new Map<NodeId, { readonly socket: Socket; readonly instance: string | undefined; at: number }>()
+  readonly #heard = new Map<NodeId, Heard>()
+  readonly #breaks = new Map<NodeId, number>()
   readonly #peers = new Map<NodeId, Peer>()
   readonly #sockets = new Set<Socket>()
 
@@ -144,11 +168,50 @@ export class Mesh {
     }
     for (const [node, address] of addresses)
       if (node !== this.#options.self && !this.#peers.has(node))
-        this.#peers.set(node, new Peer(node, address, this.#options, this.#credentials, this.#instance))
+        this.#peers.set(node, new Peer(node, address, this.#diallerOf(node)))
+  }
+
+  #diallerOf(node: NodeId): Dialler {
+    return {
+      options: this.#options,
+      instance: this.#instance,
+      credentials: this.#credentials,
+      overtook: (message) => {
+        // A dead leader's last heartbeat must not come after `lost`.
+        const heard = this.#bothWays(node)
+        if (heard === undefined) return
+        heard.at = performance.now()
+        this.#options.received(message, node)
+      },
+      mayHaveLost: () => this.#noteBreak(node),
+    }
+  }
+
+  /** Only while this node's own connection leads to the same process. */
+  #bothWays(node: NodeId): Heard | undefined {
+    const [heard, peer] = [this.#heard.get(node), this.#peers.get(node)]
+    return peer?.isProved === true && !peer.isOtherThan(heard?.instance) ? heard : undefined
   }
 
   send(to: NodeId, message: object): void {
-    this.#peers.get(to)?.send(message)
+    const back = this.#options.overtakes?.(message) === true ? this.#bothWays(to)?.back : undefined
+    if (back === undefined) this.#peers.get(to)?.send(message)
+    else back.add(message)
+  }
+
+  /** While this number stays, what was sent to that node or by it is on its way, however long that takes. */
+  breaks(node: NodeId): number {
+    return this.#breaks.get(node) ?? 0
+  }
+
+  #noteBreak(node: NodeId): void {
+    this.#breaks.set(node, this.breaks(node) + 1)
+  }
+
+  /** A long message of that node has begun to arrive, and its later ones wait behind it. */
+  isArriving(node: NodeId): boolean {
+    const heard = this.#heard.get(node)
+    return heard?.reader.hasRest === true && performance.now() - heard.bytesAt < SILENT_TIMES_MAX * ALIVE_MS
   }
 
   /** The others take this node for dead, and need not wait for its silence. It dials them again in a moment. */
@@ -231,7 +294,13 @@ export class Mesh {
       const before = this.#heard.get(from)
       // If that process was only paused, it has to say again where it listens.
       if (before?.instance !== instance) before?.socket.destroy()
-      this.#heard.set(from, { socket, instance, at: performance.now() })
+      const back = versionOf(hello) >= OVERTAKING_VERSION ? new Outbox(socket) : undefined
+      const heard = { socket, reader, back, instance, at: performance.now(), bytesAt: 0 }
+      this.#heard.set(from, heard)
+      this.#noteBreak(from)
+      socket.on('data', () => {
+        heard.bytesAt = performance.now()
+      })
       write(socket, greeting)
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
@@ -254,9 +323,7 @@ export class Mesh {
 class Peer {
   readonly address: MeshAddress
   readonly #node: NodeId
-  readonly #options: MeshOptions
-  readonly #credentials: () => Credentials
-  readonly #ownInstance: string
+  readonly #dialler: Dialler
   /** Of the process that answers there, and how many of this node's looks have found a new sign of its life. */
   #instance: string | undefined
   #lifeSigns = 0
@@ -267,34 +334,26 @@ class Peer {
   #alive: NodeJS.Timeout | undefined
   #retry: NodeJS.Timeout | undefined
   #isClosed = false
-  /** Of this turn of the event loop: they go out in one write. */
-  readonly #parts: Buffer[] = []
+  #outbox!: Outbox
 
-  constructor(
-    node: NodeId,
-    address: MeshAddress,
-    options: MeshOptions,
-    credentials: () => Credentials,
-    ownInstance: string,
-  ) {
-    this.#ownInstance = ownInstance
+  constructor(node: NodeId, address: MeshAddress, dialler: Dialler) {
     this.#node = node
     this.address = address
-    this.#options = options
-    this.#credentials = credentials
+    this.#dialler = dialler
     this.#dial()
   }
 
   #dial(): void {
-    const { cluster, secret, self, answers } = this.#options
+    const { cluster, secret, self, answers } = this.#dialler.options
     const { host, port } = this.address
     const socket =
       host === undefined
         ? connect({ port, host: '127.0.0.1', noDelay: true })
         : // Whatever the node is called there: it has a certificate of this cluster.
-          tls.connect({ ...tlsOptions(this.#credentials()), port, host, checkServerIdentity: () => undefined })
+          tls.connect({ ...tlsOptions(this.#dialler.credentials()), port, host, checkServerIdentity: () => undefined })
     socket.setNoDelay(true)
     this.#socket = socket
+    this.#outbox = new Outbox(socket)
     const own = randomBytes(16).toString('hex')
     socket.on('error', () => {}) // 'close' follows
     socket.on('close', () => {
@@ -308,10 +367,14 @@ class Peer {
     })
     let silentTimes = 0
     const reader = new FrameReader(HELLO_BYTES_MAX)
-    onFrames(socket, reader, (value) => {
+    socket.on('data', () => {
       silentTimes = 0
+    })
+    onFrames(socket, reader, (value) => {
       if (this.#isProved) {
-        if (!('isAlive' in (value as object))) answers?.received(value, this.#node)
+        if ('isAlive' in (value as object)) return
+        if (answers === undefined) this.#dialler.overtook(value)
+        else answers.received(value, this.#node)
         return
       }
       const { nonce, proof, version, instance, isDouble } = value as Greeting
@@ -321,16 +384,17 @@ class Peer {
         write(socket, {
           ...hello,
           to: this.#node,
-          instance: this.#ownInstance,
-          introduction: this.#options.introduction?.(),
+          instance: this.#dialler.instance,
+          introduction: this.#dialler.options.introduction?.(),
         })
       } else if (proof === undefined || !isProof(proof, secret, own)) socket.destroy()
-      else if (isDouble === true) this.#options.doubled?.(this.#node)
+      else if (isDouble === true) this.#dialler.options.doubled?.(this.#node)
       else {
         this.#isProved = true
         this.#instance = instance
         if (versionOf({ version }) < 2) clearInterval(this.#alive)
-        if (answers !== undefined) reader.frameBytesMax = FRAME_BYTES_MAX
+        reader.frameBytesMax = FRAME_BYTES_MAX
+        this.#dialler.mayHaveLost()
         answers?.connected(this.#node, true)
       }
     })
@@ -359,10 +423,7 @@ class Peer {
   }
 
   send(message: object): void {
-    const socket = this.#socket
-    if (!this.#isProved || socket === undefined || socket.writableLength > BUFFERED_BYTES_MAX) return
-    if (this.#parts.length === 0) process.nextTick(() => writeParts(socket, this.#parts.splice(0)))
-    this.#parts.push(...encodeFrame(message))
+    if (this.#isProved && !this.#outbox.add(message)) this.#dialler.mayHaveLost()
   }
 
   hangUp(): void {
@@ -378,38 +439,6 @@ class Peer {
 
 const tlsOptions = ({ authority, certificate, key }: Credentials) =>
   ({ ca: authority, cert: certificate, key, minVersion: 'TLSv1.3' }) as const
-
-/** `take` gets whole frames; what is none ends the connection. */
-function onFrames(socket: Socket, reader: FrameReader, take: (value: unknown) => void): void {
-  const next = (): unknown => {
-    try {
-      const value = socket.destroyed ? undefined : reader.next()
-      if (value !== undefined && Object(value) !== value) throw new Error('a frame without an object')
-      return value
-    } catch {
-      socket.destroy()
-      return undefined
-    }
-  }
-  socket.on('data', (chunk) => {
-    reader.push(chunk)
-    for (let value = next(); value !== undefined; value = next()) take(value)
-  })
-}
-
-const write = (socket: Socket, value: object): void => writeParts(socket, encodeFrame(value))
-
-/** Many small parts are copied into one: each would cost more than its bytes. */
-function writeParts(socket: Socket, parts: readonly Buffer[]): void {
-  if (socket.destroyed) return
-  if (parts.reduce((sum, { length }) => sum + length, 0) <= COPIED_BYTES_MAX) {
-    socket.write(Buffer.concat(parts))
-    return
-  }
-  socket.cork()
-  for (const part of parts) socket.write(part)
-  socket.uncork()
-}
 
 const proofOf = (secret: Buffer, text: string): string => createHmac('sha256', secret).update(text).digest('hex')
 function isProof(given: unknown, secret: Buffer, text: string): boolean {

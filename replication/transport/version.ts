@@ -11,11 +11,14 @@
  *         becomes a distributed one
  *     8   privileges on system catalogs, languages, tablespaces and parameters
  *     9   indexes of arrays and of trigrams by nondeterministic collations
+ *     10  messages that overtake (mesh.ts); all sessions for another node in bundles (server/pgwire/bundle.ts)
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
  */
-export const VERSION = 9
+export const VERSION = 10
+export const OVERTAKING_VERSION = 10
+export const BUNDLES_VERSION = 10
 export const PLACES_VERSION = 7
 export const DISTRIBUTING_VERSION = 7
 export const ROUNDS_VERSION = 6

@@ -58,7 +58,7 @@ import { Promotions } from './members/promotion.ts'
 import { type Card, firstPidOf, Roster } from './members/roster.ts'
 import type { NodeOptions, NodeState } from './options.ts'
 import { NodeSharding } from './placement/sharding.ts'
-import { Post, type Received } from './post.ts'
+import { overtakes, Post, type Received } from './post.ts'
 import { FragmentRunner } from './queries/fragment-runner.ts'
 import { Fragments } from './queries/fragments.ts'
 import { HeldGraphs } from './queries/held-graphs.ts'
@@ -135,6 +135,7 @@ export class Node implements Cluster {
       },
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
+      overtakes,
       lost: (node) => {
         this.#group?.lost(node)
         this.#ranges?.lost(node)
@@ -378,6 +379,7 @@ export class Node implements Cluster {
       watcher: this.#graphs,
       timing: this.#options.timing,
       send: (to, message) => this.#mesh.send(to, message),
+      traffic: this.#mesh,
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
       version: () => this.#roster.version,
       waitMs: () => this.#options.clusterTimeoutMs(),

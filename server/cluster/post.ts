@@ -33,6 +33,19 @@ export type Received =
   | FragmentReport
   | SurveyMessage
 
+/** Those that tell who lives and leads, and the question whose delay would end a copy. Behind rows, a slow link would seem dead. */
+const OVERTAKING: ReadonlySet<unknown> = new Set<RangeMessage['kind']>([
+  'heartbeat',
+  'heartbeat-answer',
+  'lease',
+  'lease-answer',
+  'vote',
+  'vote-answer',
+  'led',
+  'page-wanted',
+])
+export const overtakes = (message: object): boolean => 'kind' in message && OVERTAKING.has(message.kind)
+
 export interface PostParts {
   readonly state: NodeState
   readonly mesh: Mesh

@@ -336,7 +336,7 @@ class PgListener implements Listener {
     messages.readyForQuery(output.to, 'I')
     output.flush()
     const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...client.handshake.encryption }
-    const accept = async (strand: Strand, { database, parameters, client: from }: Opening): Promise<Opened> => {
+    const accept = async (strand: Strand, { database, parameters, role, client: from }: Opening): Promise<Opened> => {
       const own = strand as Duplex as Socket
       const wire = { socket: own, reader: new FrameReader(this.#messageBytesMax), output: new Output(own) }
       try {
@@ -347,7 +347,8 @@ class PgListener implements Listener {
         for (const [name, value] of session.reportedParameters)
           if (name === 'client_encoding') connection.encodingChanged(value)
         await session.confirm?.()
-        if (session.confirm !== undefined) return { pid: session.pid, secret: session.secret }
+        if ((session.confirm === undefined) === (role === 'replica'))
+          return { pid: session.pid, secret: session.secret }
         strand.destroy()
         return {}
       } catch (error) {

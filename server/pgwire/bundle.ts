@@ -8,7 +8,8 @@
  *     data      as far as its credit goes       credit    so many bytes were read
  *     end       nothing more is sent            reset     nor read
  *
- * A strand that is not read stops alone: the others have credits of their own.
+ * A strand that is not read stops alone: the others have credits of their own. So the connection is always read, and both
+ * sides can say every second that they are there: one that a firewall or proxy has dropped in silence ends, and its sessions with it.
  */
 import type { Socket } from 'node:net'
 import { Strand, type StrandFrame } from './strand.ts'
@@ -21,10 +22,12 @@ export const BUNDLE = 'alopex.client_bundle'
 export interface Opening {
   readonly database: string
   readonly parameters: readonly (readonly [name: string, value: string])[]
+  /** What the other node has to be; undefined: the primary. */
+  readonly role?: 'primary' | 'replica'
   /** Where the client has connected from. Nodes of earlier releases do not tell. */
   readonly client?: { readonly clientAddress: string | undefined; readonly clientPort: number | undefined }
 }
-/** `refusal`: undefined when this node does not coordinate. `code`: its SQLSTATE, which earlier releases do not tell. */
+/** `refusal`: undefined when this node has another role. `code`: its SQLSTATE, which earlier releases do not tell. */
 export type Opened =
   | { readonly pid: number; readonly secret: number }
   | { readonly refusal?: string; readonly code?: string | undefined }
@@ -33,6 +36,10 @@ const KINDS = ['data', 'open', 'opened', 'credit', 'end', 'reset'] as const
 type Kind = StrandFrame | 'open' | 'opened'
 const WITH_BYTES = 3
 const HEADER = 9
+/** A credit for this strand, which earlier releases ignore, is a sign of life. Its number: how many in a row may be missed. */
+const NO_STRAND = 0
+const BEAT_MS = 1000
+const BEATS = { least: 10, most: 0xffff_ffff }
 const NOTHING: Buffer = Buffer.alloc(0)
 
 export class Bundle {
@@ -61,6 +68,10 @@ export class Bundle {
   #at = 0
   #end = 0
   #isDue = false
+  #beating: NodeJS.Timeout | undefined
+  /** Counted, not timed: when this node itself was held up, the other's are still unread. */
+  #missedBeats = 0
+  #missedBeatsMax = Number.POSITIVE_INFINITY
 
   /** `accept`, `tls`: on the side that is called. */
   constructor(
@@ -74,9 +85,21 @@ export class Bundle {
     this.#trunk = new Trunk(socket, isPumped, (chunk, start, end) => this.#received(chunk, start, end), tls)
     socket.on('end', () => socket.destroy())
     socket.on('close', () => {
+      clearInterval(this.#beating)
       for (const strand of [...this.#strands.values()]) strand.heard('reset', 0)
       for (const answer of [...this.#opening.values()]) answer({ refusal: 'the connection was closed' })
     })
+  }
+
+  /** The side that calls begins, and the other one follows. */
+  endAfterSilence(limitMs: () => number): void {
+    if (this.#beating !== undefined || this.socket.destroyed) return
+    const beat = (): void => {
+      if (++this.#missedBeats > this.#missedBeatsMax) this.#trunk.destroy()
+      else this.#send(NO_STRAND, 'credit', Math.min(Math.max(Math.ceil(limitMs() / BEAT_MS), BEATS.least), BEATS.most))
+    }
+    this.#beating = setInterval(beat, BEAT_MS).unref()
+    beat()
   }
 
   /** What the session there says before its answer, that it is ready, is left out. */
@@ -86,6 +109,8 @@ export class Bundle {
       const answer = (opened: Opened): void => {
         clearTimeout(timer)
         this.#opening.delete(id)
+        // Dropped before the first sign of life, it would be asked for ever.
+        if (this.#chunk === NOTHING) this.#trunk.destroy()
         resolve({ strand: this.#strand(id), opened })
       }
       const timer = setTimeout(answer, this.socket.destroyed ? 0 : timeoutMs, { refusal: 'it does not answer' })
@@ -125,6 +150,7 @@ export class Bundle {
   }
 
   #received(chunk: Buffer, start: number, end: number): void {
+    this.#missedBeats = 0
     const rest = this.#end - this.#at
     this.#chunk =
       rest === 0 ? chunk : Buffer.concat([this.#chunk.subarray(this.#at, this.#end), chunk.subarray(start, end)])
@@ -159,7 +185,10 @@ export class Bundle {
   #take(id: number, kind: Kind | undefined, number: number, bytes: Buffer, at: number): void {
     if (kind === 'data') this.#strands.get(id)?.received(bytes, at, at + number)
     else if (kind === undefined) this.socket.destroy()
-    else if (kind !== 'open' && kind !== 'opened') this.#strands.get(id)?.heard(kind, number)
+    else if (id === NO_STRAND) {
+      this.#missedBeatsMax = number
+      this.endAfterSilence(() => this.#missedBeatsMax * BEAT_MS)
+    } else if (kind !== 'open' && kind !== 'opened') this.#strands.get(id)?.heard(kind, number)
     else void this.#greet(id, kind, bytes.toString('utf8', at, at + number)).catch(() => this.socket.destroy())
   }
 

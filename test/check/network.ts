@@ -5,7 +5,7 @@
  *     a ─▶ 127.0.0.1, b's port ─▶ 127.0.0.3, b's port: b
  *
  * What is cut is held back, as when packets are lost: nobody's connection closes, and what was on its way arrives when the
- * network has healed. Nodes send on connections that they have made themselves, so one way can be cut alone.
+ * network has healed. One way can be cut alone.
  */
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect, createServer, type Server, type Socket } from 'node:net'
@@ -40,6 +40,9 @@ export class Proxies implements Network {
   readonly #servers: Server[] = []
   readonly #connections = new Set<Connection>()
   #cut: Cut = () => false
+  /** Of each connection, in each direction. */
+  bytesPerSecond: number | undefined
+  readonly #resting = new Set<Socket>()
 
   constructor(pids: () => ReadonlyMap<string, number>) {
     this.#pids = pids
@@ -62,13 +65,17 @@ export class Proxies implements Network {
         [far, near],
       ] as const) {
         from.on('data', (data) => {
+          if (!this.#connections.has(connection)) return
           if (!to.write(data)) from.pause()
+          if (this.bytesPerSecond === undefined) return
+          this.#resting.add(from.pause())
+          const goOn = () => this.#resting.delete(from) && this.#hold(connection)
+          setTimeout(goOn, (1000 * data.length) / this.bytesPerSecond)
         })
         to.on('drain', () => this.#hold(connection))
         from.on('error', () => {}) // 'close' follows
         from.on('close', () => {
-          to.destroySoon()
-          this.#connections.delete(connection)
+          if (this.#connections.delete(connection)) to.destroySoon()
         })
       }
       this.#hold(connection)
@@ -88,6 +95,12 @@ export class Proxies implements Network {
     this.cut(() => false)
   }
 
+  /** The connections to these ports stay open, and carry nothing any more. New ones work. */
+  forget(ports: readonly number[]): void {
+    for (const connection of this.#connections)
+      if (ports.includes(connection.near.localPort!)) this.#connections.delete(connection)
+  }
+
   close(): void {
     for (const server of this.#servers) server.close()
     for (const { near, far } of this.#connections) {
@@ -100,9 +113,9 @@ export class Proxies implements Network {
     const isHeld = (from: string | undefined, to: string | undefined) =>
       from !== undefined && to !== undefined && this.#cut(from, to)
     if (isHeld(dialler, listener)) near.pause()
-    else if (!far.writableNeedDrain) near.resume()
+    else if (!far.writableNeedDrain && !this.#resting.has(near)) near.resume()
     if (isHeld(listener, dialler)) far.pause()
-    else if (!near.writableNeedDrain) far.resume()
+    else if (!near.writableNeedDrain && !this.#resting.has(far)) far.resume()
   }
 
   /** The node whose process has the other end. */

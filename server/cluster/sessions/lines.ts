@@ -1,6 +1,6 @@
 /** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { PLACES_VERSION, SESSIONS_VERSION } from '../../../replication/transport/version.ts'
+import { BUNDLES_VERSION, PLACES_VERSION, SESSIONS_VERSION } from '../../../replication/transport/version.ts'
 import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import type { NodeId } from '../../../storage/keys/brand.ts'
@@ -30,7 +30,8 @@ export class Lines {
   readonly #options: LinesOptions
   /** `heardAt`: the last look at which that node led and was heard, by performance.now(). */
   readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica'; heardAt: number }>()
-  readonly #bundles = new Map<NodeId, Promise<Bundle>>()
+  /** By node and role. */
+  readonly #bundles = new Map<string, Promise<Bundle>>()
 
   constructor(options: LinesOptions) {
     this.#options = options
@@ -46,7 +47,7 @@ export class Lines {
       const primary = leader && roster.contacts().get(leader)
       if (leader !== undefined && primary !== undefined) {
         const way = this.#wayOf(caller, 'primary')
-        const calling = this.#callPrimary(leader, primary, way).catch((error: Error) => {
+        const calling = this.#call(leader, primary, way).catch((error: Error) => {
           why = error.message
           isDropped = error.cause === DROPPED
           if (LASTING_REFUSALS.has(error.cause)) refusals++
@@ -78,21 +79,23 @@ export class Lines {
     }
   }
 
-  /** In a distributed cluster every statement of every session goes there: they share one connection. */
-  async #callPrimary(node: NodeId, { address, host }: Contact, way: Call): Promise<Line | undefined> {
-    const { roster, secret } = this.#options
+  /** All sessions there share one connection. */
+  async #call(node: NodeId, { address, host }: Contact, way: Call): Promise<Line | undefined> {
+    const { roster, secret, syncTimeoutMs } = this.#options
     const [to, isEncrypted] = [addressOf(address), host !== undefined]
-    if (roster.ranges === undefined || roster.version < PLACES_VERSION) return callFor(to, secret, isEncrypted, way)
-    if (!this.#bundles.has(node)) {
-      const forget = () => this.#bundles.delete(node)
+    const since = roster.ranges !== undefined && way.role === 'primary' ? PLACES_VERSION : BUNDLES_VERSION
+    if (roster.version < since) return callFor(to, secret, isEncrypted, way)
+    const name = `${node} ${way.role}`
+    if (!this.#bundles.has(name)) {
+      const forget = () => this.#bundles.delete(name)
       const calling = callForBundle(to, secret, isEncrypted)
-      this.#bundles.set(node, calling)
-      calling.then(
-        ({ socket }) => this.#watched({ socket, cancel() {} }, node, 'primary').socket.on('close', forget),
-        forget,
-      )
+      this.#bundles.set(name, calling)
+      calling.then((bundle) => {
+        bundle.endAfterSilence(syncTimeoutMs)
+        this.#watched({ socket: bundle.socket, cancel() {} }, node, way.role).socket.on('close', forget)
+      }, forget)
     }
-    return callThrough(await this.#bundles.get(node)!, to, way)
+    return callThrough(await this.#bundles.get(name)!, to, way)
   }
 
   close(): void {
@@ -112,16 +115,16 @@ export class Lines {
 
   /** undefined: none is there that has caught up. */
   async toReplica(caller: Caller): Promise<Line | undefined> {
-    const { roster, secret, log } = this.#options
+    const { roster, log } = this.#options
     const way = this.#wayOf(caller, 'replica')
     const ready = [...roster.contacts()].filter(
       ([node, { isWitness }]) => node !== roster.self && !isWitness && roster.isThere(node) && roster.hasCaughtUp(node),
     )
     // Sessions are spread over them.
     const first = Math.floor(Math.random() * ready.length)
-    for (const [node, { name, address, host }] of [...ready.slice(first), ...ready.slice(0, first)]) {
-      const line = await callFor(addressOf(address), secret, host !== undefined, way).catch((error: Error) => {
-        log.info(`"${name}" answers no queries for this node: ${error.message}`)
+    for (const [node, contact] of [...ready.slice(first), ...ready.slice(0, first)]) {
+      const line = await this.#call(node, contact, way).catch((error: Error) => {
+        log.info(`"${contact.name}" answers no queries for this node: ${error.message}`)
       })
       if (line !== undefined) return this.#watched(line, node, 'replica')
     }

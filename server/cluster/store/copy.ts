@@ -153,11 +153,11 @@ export async function callForBundle(node: Address, secret: Buffer, isEncrypted: 
   return new Bundle(stream as Socket, pumpIsBuilt())
 }
 
-/** As `callFor`, of the node that coordinates. */
+/** As `callFor`, which is left for nodes of earlier releases. */
 export async function callThrough(bundle: Bundle, node: Address, call: Call): Promise<Line | undefined> {
   const parameters = parametersOf(call)
-  const { database, clientAddress, clientPort } = call
-  const opening = { database, parameters, client: { clientAddress, clientPort } }
+  const { database, role, clientAddress, clientPort } = call
+  const opening = { database, parameters, role, client: { clientAddress, clientPort } }
   const { strand, opened } = await bundle.open(opening, CONNECT_MS)
   if ('pid' in opened) {
     strand.allowHalfOpen = false
