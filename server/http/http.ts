@@ -3,6 +3,7 @@
  *
  *     front.ts → guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
  */
+import { once } from 'node:events'
 import { type IncomingMessage, STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { TLSSocket } from 'node:tls'
@@ -144,6 +145,8 @@ function add(app: FastifyInstance, route: Route, house: House): void {
     },
     handler: async (request, reply) => {
       const { caller, claim, query, params, headers, body, raw, arrivedAt } = request as Admitted
+      // A request that was sent ahead may build on those before it. Node gives it the socket when they are answered.
+      if (reply.raw.socket === null) await once(reply.raw, 'socket')
       if (route.repeats !== undefined)
         learners.set(raw, (head, front) => {
           const repeat = repeatOf(head, request, claim, route, house)

@@ -206,7 +206,7 @@ test('a client that leaves ends the requests that it has sent ahead too', async 
   }
   const waits = () =>
     sql(plain, `select wait_event from pg_stat_activity where application_name = 'alopex http' order by 1`)
-  await expect.poll(waits).toEqual([['ClientWrite'], ['PgSleep']])
+  await expect.poll(waits).toEqual([['PgSleep']])
   socket.destroy()
   await expect.poll(waits).toEqual([])
 })

@@ -93,6 +93,14 @@ test('requests that are sent ahead keep their order, and a body is never taken f
   expect([await next(), await next(), await next()].join()).toMatch(/first.*second.*"found":false/s)
 })
 
+test('requests that are sent ahead take effect one after the other', async () => {
+  const { socket, next } = client()
+  const put = 'PUT /kv?key=ahead HTTP/1.1\r\nHost: localhost\r\nContent-Length: 3\r\n\r\nnew'
+  socket.write(put + get('ahead') + get('ahead').replace('GET', 'DELETE') + get('ahead'))
+  for (const said of ['"ok":true', '"value":"new"', '"deleted":true', '"found":false'])
+    expect(await next()).toContain(said)
+})
+
 test('a client that leaves cancels its repeat', async () => {
   const { socket, ask } = client()
   await ask(query('select 1'))
