@@ -153,6 +153,28 @@ describe('a calibration', () => {
     },
   )
 
+  test('is made again when some vectors of a harder kind have come', { timeout: 120_000 }, async () => {
+    const db = await openDatabaseOver()
+    try {
+      const filled = (rows: number, element: string) =>
+        `insert into q select array(select ${element} from generate_series(1, 64) j where i > 0) from generate_series(1, ${rows}) i`
+      await db.run(`create table q (v vector(64)); select setseed(0.5); ${filled(3000, 'random() * (j <= 4)::int')}`)
+      await db.run('create index on q using hnsw (v vector_l2_ops)')
+      const leastRecall = () => db.indexes()[0]!.status.calibration[0]?.recall
+      await expect.poll(leastRecall, { timeout: 50_000 }).toBeGreaterThan(0.97)
+      await db.run(filled(1500, 'random()'))
+      await expect.poll(leastRecall, { timeout: 50_000 }).toBeLessThan(0.95)
+
+      await db.run('set enable_seqscan = off')
+      const planWith = async (added: number) =>
+        (await db.rows(`explain select from q order by (v <-> '[${Array(64).fill(1)}]') + ${added} limit 1`)).join()
+      expect(await planWith(1)).toContain('q_v_idx')
+      expect(await planWith(0)).not.toContain('q_v_idx')
+    } finally {
+      await db.close()
+    }
+  })
+
   test('tells what it measured, with its error', async () => {
     const chance = random(8)
     const graph = await graphOf(

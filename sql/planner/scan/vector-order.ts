@@ -46,7 +46,10 @@ export function distanceIn(
   if (e.kind === 'relabel') return distanceIn(e.arg, catalog, isDistance, isFixed)
   if (e.kind !== 'call') return undefined
   if (isDistance(e)) return { call: e, turned: false }
-  const effects = MONOTONE[catalog.function(e.function)?.source ?? '']
+  const source = catalog.function(e.function)?.source ?? ''
+  // That is how PostgreSQL's users ask for an exact order, without the index.
+  if (source === 'float8pl' && e.args.some((arg) => arg.kind === 'const' && arg.value === 0)) return undefined
+  const effects = MONOTONE[source]
   if (effects === undefined) return undefined
   for (const [i, effect] of effects.entries()) {
     const arg = e.args[i]

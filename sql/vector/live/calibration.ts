@@ -79,6 +79,8 @@ export class Calibration {
   #running: Promise<void> | undefined
   /** How often it was asked to run. */
   #asked = 0
+  /** Those that the table is of. */
+  slots = 0
 
   get table(): readonly CalibrationRow[] {
     return this.#table
@@ -114,6 +116,7 @@ export class Calibration {
         table.push(...rows)
       }
       this.restore(table)
+      this.slots = linked
     } finally {
       judge?.close()
       this.#running = undefined

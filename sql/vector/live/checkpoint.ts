@@ -38,6 +38,8 @@ export interface CheckpointNotes {
   /** Slots that were linked. */
   readonly linked: number
   readonly calibration: readonly CalibrationRow[]
+  /** Slots that were linked then. Earlier releases do not say. */
+  readonly calibrated?: number
   readonly builtAt?: number | undefined
   readonly buildMs?: number | undefined
 }

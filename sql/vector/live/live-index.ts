@@ -46,6 +46,7 @@ import { type Candidate, LiveSearch, ownEntries, type SearchSource } from './liv
 import { EntryLoader } from './load.ts'
 import { Rebuild } from './rebuild.ts'
 import { FOUND_ROWS, Slots } from './slots.ts'
+import { inSpareTime } from './spare-time.ts'
 
 /** A transaction that has gone on writing to the index it has built: so many entries are looked at in its commit. */
 const ADOPTED_AT_ONCE = 4096
@@ -58,6 +59,8 @@ const REBUILD_AGAIN = 1.5
 /** Changes after which a new checkpoint is written: this many, and this share of the slots. */
 const CHECKPOINT_CHANGES = 5000
 const CHECKPOINT_SHARE = 0.1
+/** When there are so many times as many slots. A changed vector is a new one. */
+const MEASURED_AGAIN = { atOnce: 2, inSpareTime: 1.03 }
 /** What a segment can hold. */
 const BYTES_MAX = 4 * 2 ** 30
 /** When slots of a transaction that builds were created: it has no timestamp yet, and nobody who sees them is older. */
@@ -114,6 +117,7 @@ export class LiveIndex implements VectorIndex {
   #isDropped = false
   /** Slots there were when recall was measured last. */
   #measuredSlots = 0
+  #awaitsTurn = false
   readonly loaded: Promise<void>
 
   /** `load`: reads the store's entries in the background; else `build` fills it. `prefix`: of its entries (with a tenant's columns). */
@@ -130,10 +134,7 @@ export class LiveIndex implements VectorIndex {
       slots: () => this.#slots,
       isReady: () => this.#state === 'ready',
       isOver: () => this.#closed(),
-      linked: () => {
-        // Half of what a search walks through was not there when it was measured.
-        if (this.#slots.linked > this.#measuredSlots * 2) this.#measureSoon()
-      },
+      linked: () => this.#measureIfGrown(),
       rests: () => this.#wantMaintenance(),
       failed: (error) => this.#failed(error),
     })
@@ -219,7 +220,7 @@ export class LiveIndex implements VectorIndex {
       this.#stamping = undefined
       this.#wantCheckpoint()
     })
-    this.#measureSoon()
+    void this.#measure()
   }
 
   /** Slots of the transaction that has built them are of its commit: a checkpoint's are known by that. */
@@ -287,8 +288,7 @@ export class LiveIndex implements VectorIndex {
     this.#drain()
     if (this.#slots.tail > 0) await this.#linker.all()
     if (this.#closed()) return
-    if (this.#calibration.table.length === 0) this.#measureSoon()
-    else this.#measuredSlots = this.#slots.linked
+    this.#measureIfGrown()
   }
 
   async #read(): Promise<void> {
@@ -319,6 +319,9 @@ export class LiveIndex implements VectorIndex {
     this.#slots.graph.close()
     this.#slots = new Slots(graph, keys, Math.min(notes.linked, graph.slots))
     this.#calibration.restore(notes.calibration)
+    // Earlier releases measured again only at twice the size.
+    const calibrated = Math.min(notes.calibrated ?? notes.linked / 2, notes.linked)
+    this.#measuredSlots = this.#calibration.slots = notes.calibration.length === 0 ? 0 : calibrated
     this.#progress.builtAt = notes.builtAt
     this.#progress.buildMs = notes.buildMs
   }
@@ -462,7 +465,7 @@ export class LiveIndex implements VectorIndex {
       this.#deadBorne = 0
       // Searches that began in the old graph end there.
       from.replace()
-      this.#measureSoon()
+      void this.#measure()
     }
     await this.#rebuild.run(copied, swap)
   }
@@ -502,7 +505,7 @@ export class LiveIndex implements VectorIndex {
       file,
       {
         fingerprint: this.#fingerprint(),
-        notes: { linked, calibration: this.#calibration.table, builtAt, buildMs },
+        notes: { linked, calibration: this.#calibration.table, calibrated: this.#calibration.slots, builtAt, buildMs },
         keys,
         keyCount: keys.count,
         blocks: graph.checkpoint(linked),
@@ -640,14 +643,26 @@ export class LiveIndex implements VectorIndex {
 
   // ---- what it tells
 
-  #measureSoon(): void {
+  /** New vectors may be of a kind that is harder to find. */
+  #measureIfGrown(): void {
+    const hasGrown = (factor: number): boolean => this.#slots.linked > this.#measuredSlots * factor
+    if (hasGrown(MEASURED_AGAIN.atOnce)) void this.#measure()
+    if (this.#awaitsTurn || !hasGrown(MEASURED_AGAIN.inSpareTime)) return
+    this.#awaitsTurn = true
+    inSpareTime(async () => {
+      this.#awaitsTurn = false
+      if (this.#state === 'ready' && hasGrown(MEASURED_AGAIN.inSpareTime)) await this.#measure()
+    })
+  }
+
+  #measure(): Promise<void> {
     const slots = this.#slots
     this.#measuredSlots = slots.linked
     const before = this.#calibration.table
     const isOver = (): boolean => this.#closed() || this.#slots !== slots
     const { kv } = this.#options
     const judging = this.isQuantized ? () => new EntriesJudge(kv, this.spec, this.prefix, slots, isOver) : undefined
-    this.#calibration
+    return this.#calibration
       .run(slots.graph, slots.linked, isOver, judging)
       .then(() => {
         if (this.#calibration.table === before) return

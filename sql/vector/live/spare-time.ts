@@ -1,0 +1,16 @@
+/** Work that no search waits for: one piece at a time, with rests between, however many graphs the process has. */
+import { setTimeout as sleep } from 'node:timers/promises'
+
+/** A rest is so many times as long as the work before it. */
+const REST = 9
+
+let last: Promise<void> = Promise.resolve()
+
+/** `work` must not reject. */
+export function inSpareTime(work: () => Promise<void>): void {
+  last = last.then(async () => {
+    const began = performance.now()
+    await work()
+    await sleep(REST * (performance.now() - began), undefined, { ref: false })
+  })
+}
