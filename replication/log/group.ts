@@ -23,6 +23,7 @@ import { Raft, type Ready, type Refusal, type Role } from '../raft/raft.ts'
 import { SERVER_TIMING, type Ticks, ticksOf } from '../raft/timing.ts'
 import { LOADS_VERSION, ROUNDS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
+import { discardDropped } from './dropped.ts'
 import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
 import { type GroupMessage, type GroupOptions, LogTurnedBack } from './group-options.ts'
 import { type LeaseMessage, Leases } from './leases.ts'
@@ -526,8 +527,8 @@ export class Group {
 
   /** The first entry that a member lacks to which entries are on their way. */
   #neededFrom(): number {
-    // The leader may die, and this be the only one that has what another voter lacks.
-    if (this.#options.isWitness === true && this.#role !== 'leader') return this.#neededByVoters
+    // The leader may die, and this be the only one that has what another voter lacks. Nor can it give a copy when it leads.
+    if (this.#options.isWitness === true) return this.#neededByVoters
     let from = Number.POSITIVE_INFINITY
     for (const [node, { state, match }] of this.#raft.progress) {
       if (state === 'replicate') this.#copying.delete(node)
@@ -582,6 +583,7 @@ export class Group {
         this.#fail(error)
         return
       }
+      discardDropped(engine, batches, (failure) => this.#isClosed || this.#fail(failure))
       this.#store.applied = upTo
       this.#store.members = this.#raft.members
       this.#store.contacts = contacts

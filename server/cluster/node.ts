@@ -69,6 +69,7 @@ import { Sessions } from './sessions/sessions.ts'
 import type { Switchboard } from './shapes/switchboard.ts'
 import { lostChanges } from './store/lost.ts'
 import { Recovery } from './store/recovery.ts'
+import { Room } from './store/room.ts'
 import { beginBehind, foundLog, loadRangeGroups, machineOf, openStoredLog, syncStore } from './store/stored-log.ts'
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
@@ -97,6 +98,7 @@ export class Node implements Cluster {
   readonly #readers: ReplicaReaders
   readonly #serving: Serving
   readonly #recovery: Recovery
+  readonly #room: Room
   readonly #post: Post
   readonly #fragments: Fragments
   readonly #graphs: HeldGraphs
@@ -170,7 +172,8 @@ export class Node implements Cluster {
     this.confirm = serving.confirm
     const openGroup = (): Promise<void> => this.#openGroup()
     const reaches = (node: NodeId): boolean => mesh.reaches(node)
-    this.#recovery = new Recovery(options, { state, roster, serving, secret: this.#secret, openGroup, reaches })
+    const room = (this.#room = new Room(options, state, roster))
+    this.#recovery = new Recovery(options, { state, roster, serving, room, secret: this.#secret, openGroup, reaches })
     // The coordinator is one of the holders.
     const send: Mesh['send'] = (to, message) =>
       to === roster.self ? queueMicrotask(() => this.#post.receive(message as Received, to)) : mesh.send(to, message)
@@ -191,6 +194,7 @@ export class Node implements Cluster {
       survey: this.#sharding.survey,
       serving,
       recovery: this.#recovery,
+      room,
       endpoint: options.endpoint,
     })
   }
@@ -485,6 +489,7 @@ export class Node implements Cluster {
     if (known !== undefined && !isProgram && !isDeepStrictEqual(known, this.#contact))
       this.#membership.announce(this.#contact)
     this.#post.look()
+    this.#room.look()
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
     this.#catchUpAhead()
@@ -533,7 +538,8 @@ export class Node implements Cluster {
   setPolicy(policy: ReplicationPolicy): Promise<void> {
     return this.agree({ replication: policy })
   }
-  checkCommit(): void {
+  checkCommit(makesRoom: boolean): void {
+    if (!makesRoom) this.#room.checkCommit()
     const { needsAll, apart, returning } = this.#agreement
     if (apart !== undefined) throw changingShape()
     const roster = this.#roster

@@ -6,6 +6,7 @@
  *     its answer           the oldest snapshot there, that node's card
  *     every message        whose history it belongs to; to an only voter, how much of its log is applied here
  */
+
 import type { GroupMessage } from '../../replication/log/group.ts'
 import type { RangeMessage } from '../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../replication/transport/mesh.ts'
@@ -23,6 +24,7 @@ import type { Serving } from './serving.ts'
 import type { ReplicaReaders } from './sessions/readers.ts'
 import { isAboutSessions, type Sessions, type SessionsMessage } from './sessions/sessions.ts'
 import type { Recovery } from './store/recovery.ts'
+import type { Room } from './store/room.ts'
 
 export type Received =
   | NodeMessage
@@ -60,6 +62,7 @@ export interface PostParts {
   readonly fragments: Fragments
   readonly runner: FragmentRunner
   readonly recovery: Recovery
+  readonly room: Room
   /** Of this node's HTTP door. */
   endpoint(): string | undefined
 }
@@ -105,6 +108,7 @@ export class Post {
       recovery.checkAgainst(message.appliedOfYours, from)
     for (const [node, card] of message.cards ?? []) roster.cards.set(node, card)
     if (message.cards !== undefined) state.courier?.look()
+    this.#parts.room.heard(message, from)
     const forGroup = promotions.receive(message, from)
     if (forGroup?.kind === 'heartbeat' && from === roster.group.leader) roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') readers.heard(from, message.oldest, message.isRead === true)
@@ -132,6 +136,7 @@ export class Post {
       ...cards,
       promotion: promotions.current,
       appliedOfYours,
+      isShortOfRoom: this.#parts.room.toldWith(message),
     })
   }
 

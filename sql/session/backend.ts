@@ -502,7 +502,7 @@ export abstract class Backend implements ContextHost {
   #checkCommit(): void {
     const { steering, cluster } = this.server
     if (this.#isServers) return
-    cluster?.checkCommit()
+    cluster?.checkCommit(this.transaction.txn!.makesRoom)
     if (steering !== undefined) checkCommit(steering, this.transaction)
   }
 

@@ -135,7 +135,8 @@ export function registerControl(): void {
         const isCommit = node.kind === 'TRANS_STMT_COMMIT_PREPARED'
         const tag = isCommit ? 'COMMIT PREPARED' : 'ROLLBACK PREPARED'
         preventInBlock(session, call, tag)
-        if (isCommit) session.server.cluster?.checkCommit()
+        // Its record goes, and so do locks that may keep a table from being dropped.
+        if (isCommit) session.server.cluster?.checkCommit(true)
         return session.server.prepared
           .end(session, node.gid ?? '', isCommit)
           .then(() => (isCommit ? confirmed(session, tag) : tag))

@@ -267,6 +267,8 @@ export interface Txn {
   readonly snapshot: Timestamp
   /** True once something was written or locked: the transaction has to commit through the log. */
   readonly hasWrites: boolean
+  /** It has dropped or emptied something. */
+  readonly makesRoom: boolean
   /** Unversioned state, as it is now and whoever has put it, is durable once this transaction has committed. */
   relyOnState(): void
   /** For that it has to commit through the log, with or without writes. */

@@ -115,6 +115,10 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return (this.#writes !== undefined && this.#writes.writes > 0) || this.owner.held[0].length > 0
   }
 
+  get makesRoom(): boolean {
+    return (this.#removals?.length ?? 0) > 0
+  }
+
   relyOnState(): void {
     this.#stateChanges = this.#store.state.changes
   }
@@ -189,7 +193,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   #writesAnything(): boolean {
-    return (this.#writes !== undefined && this.#writes.count > 0) || (this.#removals?.length ?? 0) > 0
+    return (this.#writes !== undefined && this.#writes.count > 0) || this.makesRoom
   }
 
   #written(refused?: Key): Footprint {

@@ -1,5 +1,5 @@
 /** A primary whose disk fills says so and leaves its work to another node, which does not wait for its silence. It takes root. */
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -41,3 +41,41 @@ test.for(['replicated', 'distributed'] as const)('%s', { timeout: LIMIT_MS }, as
   emptyDisk(disk)
   await untilAnswer(a, "select distinct note from kept where note = 'next'", [['next']])
 })
+
+test.for(['replicated', 'distributed'] as const)(
+  '%s: when all disks are full, a table can be dropped, and each gets its room back',
+  { timeout: LIMIT_MS },
+  async (topology, { skip }) => {
+    const site = new Site(mkdtempSync(join(tmpdir(), 'alopex-full-')))
+    const disks = ['a', 'b', 'c'].map((name) => join(site.folder, name))
+    onTestFinished(async () => {
+      await site.stop()
+      for (const disk of disks) unmountDisk(disk)
+      rmSync(site.folder, { recursive: true, force: true })
+    }, LIMIT_MS)
+    for (const disk of disks) {
+      mkdirSync(disk)
+      if (!canMount(disk)) skip()
+      mountDisk(disk, 200)
+    }
+    await site.startAll(topology, () => ({}))
+    const a = site.node('a')
+    await ask(
+      a,
+      `create extension pgcrypto; create table large (noise bytea);
+       create table kept as select gen_random_bytes(1000) as noise from generate_series(1, 500)`,
+    )
+    const isRefused = () =>
+      ask(a, 'insert into large table kept').then(
+        () => false,
+        ({ hint }) => /DROP TABLE and TRUNCATE still work/.test(hint),
+      )
+    await until(isRefused)
+    await untilAnswer(a, 'select count(*)::int from kept', [[500]])
+    await untilAnswer(a, 'drop table if exists large', [])
+    const leastFree = () =>
+      Math.min(...disks.map((disk) => statfsSync(disk)).map(({ bavail, bsize }) => bavail * bsize))
+    await expect.poll(leastFree, { timeout: LIMIT_MS }).toBeGreaterThan(50 << 20)
+    await untilAnswer(a, "insert into kept values ('') returning 1", [[1]])
+  },
+)

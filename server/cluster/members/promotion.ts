@@ -34,6 +34,7 @@ export type NodeMessage = {
   readonly appliedOfYours?: number | undefined
   readonly oldest?: Timestamp
   readonly isRead?: boolean
+  readonly isShortOfRoom?: true | undefined
   readonly standing?: Standing
   readonly reports?: readonly Report[]
   readonly cards?: readonly (readonly [NodeId, Card])[]
@@ -64,6 +65,8 @@ export class Promotions {
   readonly #positions = new Map<NodeId, Position>()
   /** As the primary has last told it. */
   #standing: Standing | undefined
+  /** The term in which a witness has led that no longer had all that this node lacks. */
+  #strandedIn: number | undefined
   #hasToldOfWaiting = false
 
   constructor(options: PromotionsOptions) {
@@ -84,7 +87,7 @@ export class Promotions {
       })
     if (promotion < this.current) return undefined
     this.#agreeing.add(from)
-    if (from === this.#roster.group.leader) this.#standing = message.standing ?? this.#standing
+    if (from === this.#roster.group.leader) this.#hearLeader(message, from)
     switch (message.kind) {
       case 'promotion?':
       case 'promotion':
@@ -99,6 +102,17 @@ export class Promotions {
         return undefined
       default:
         return message
+    }
+  }
+
+  #hearLeader({ kind, standing }: NodeMessage, leader: NodeId): void {
+    if (kind !== 'heartbeat' && kind !== 'snapshot') return
+    if (this.#roster.contacts().get(leader)?.isWitness !== true) this.#standing = standing ?? this.#standing
+    else if (kind === 'snapshot' && this.#strandedIn !== this.#roster.group.term) {
+      this.#strandedIn = this.#roster.group.term
+      this.#options.log.warn(
+        'this node has missed more than the witness keeps, and cannot take over. Start the old primary; or give up what was missed: alopex-cli replication promote --force',
+      )
     }
   }
 
@@ -176,6 +190,7 @@ export class Promotions {
     if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
     if (this.#roster.contacts().get(this.#roster.self)?.isForReads)
       throw sqlError('55000', 'this node is a read replica: it never leads')
+    if (this.#strandedIn === this.#roster.group.term) return
     if (leader !== undefined && this.#roster.isThere(leader))
       throw sqlError('55000', `the primary "${this.#roster.nameOf(leader)}" is there`, {
         hint: 'alopex-cli replication switchover hands over without a loss.',

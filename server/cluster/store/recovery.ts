@@ -1,12 +1,12 @@
 /**
  * A node that cannot go on with the group that it has closes it, mends the store, and opens the group again:
  *
- *     its disk was full                         ─▶ waits for room
+ *     its disk was full                         ─▶ waits for room, or until it is needed (room.ts)
  *     it lacks what nobody keeps any more       ─▶ takes a new copy, in a distributed cluster of range 1; a witness begins its log anew
  *     it has answered what the others have not  ─▶ sets its store aside, takes a new copy, tells what is lost (lost.ts)
  *     a person makes it the primary by force    ─▶ its log becomes the one that counts (promotion.ts)
  */
-import { statfs } from 'node:fs/promises'
+
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CLUSTER, contactsBytes, EntryStore } from '../../../replication/log/entry-store.ts'
@@ -26,6 +26,7 @@ import { whileClaimed } from './claim.ts'
 import { copyAnew, isPrimary, isUnfinished } from './copy.ts'
 import { reportLost, unreported } from './lost.ts'
 import { ASIDE } from './pieces.ts'
+import type { Room } from './room.ts'
 import { beginBehind, syncStore } from './stored-log.ts'
 
 const AFTER_TURNING_BACK =
@@ -34,13 +35,12 @@ const AFTER_TURNING_BACK =
 const COPY_TRIES = 3
 /** The log tells of one in so many tries. */
 const TOLD_TRIES = 30
-/** With less room, a node whose disk was full would fail again at once. */
-const ROOM_BYTES = 16 << 20
 
 export interface RecoveryParts {
   readonly state: NodeState
   readonly roster: Roster
   readonly serving: Serving
+  readonly room: Room
   readonly secret: Buffer
   openGroup(): Promise<void>
   /** That node accepts what this one sends. */
@@ -89,12 +89,11 @@ export class Recovery {
   }
 
   #comeBackSoon(): void {
-    const { folder, log } = this.#options
-    const { state, serving, openGroup } = this.#parts
+    const { log } = this.#options
+    const { state, serving, room, openGroup } = this.#parts
     const tryIt = async (): Promise<void> => {
       if (state.isClosing || this.failure === undefined) return
-      const { bavail, bsize } = await statfs(folder)
-      if (bavail * bsize < ROOM_BYTES) return this.#comeBackSoon()
+      if (!(await room.isTimeToReturn())) return this.#comeBackSoon()
       await syncStore(state.engine)
       await serving.close()
       await openGroup()

@@ -192,8 +192,8 @@ export interface Cluster {
   readonly confirm: () => Promise<void> | undefined
   /** For so long other threads may answer without `confirm`, unless their connections are recalled. */
   readonly leadsForMs: number
-  /** On a primary, before a commit: throws 57P03 where the nodes have agreed that there be none now. */
-  checkCommit(): void
+  /** On a primary, before a commit: throws 57P03 where the nodes have agreed that there be none now, and 53100. */
+  checkCommit(makesRoom: boolean): void
   /** After it: AX003 where all nodes were to have it, and one was given up on meanwhile. */
   unconfirmed(): SqlError | undefined
   /** False while some member runs a release that could not read it. */

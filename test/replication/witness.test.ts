@@ -1,0 +1,32 @@
+/** The primary dies while its replica is far behind, and only a witness may have what that has missed. */
+import { expect, test } from 'vitest'
+import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer, waitForReplicas } from '../support/cluster.ts'
+import { cli } from '../support/doors.ts'
+
+async function replicaThatMissed(megabytes: number) {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await ask(first, 'create table t (note text)')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await start('witness', '--mode', 'witness', ...following(first))
+  await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  await waitForReplicas(first, '100ms')
+  await second.kill()
+  for (let left = megabytes; left > 0; left -= 10)
+    await ask(first, "insert into t select repeat('x', 100000) from generate_series(1, 100)")
+  await first.kill()
+  await second.start()
+  return second
+}
+
+test('it gives more than other nodes keep', { timeout: LIMIT_MS }, async () => {
+  const second = await primaryOf([await replicaThatMissed(90)])
+  expect(await ask(second, 'select count(*)::int from t')).toEqual([[900]])
+})
+
+test('beyond what it keeps, a person can decide', { timeout: LIMIT_MS }, async () => {
+  const second = await replicaThatMissed(560)
+  await expect.poll(() => second.said, { timeout: LIMIT_MS }).toContain('has missed more than the witness keeps')
+  await cli(second, 'replication', 'promote', '--force')
+  expect(await ask(second, "insert into t values ('new') returning note")).toEqual([['new']])
+})
