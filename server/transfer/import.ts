@@ -9,6 +9,7 @@ import { type Described, describeParquet } from '../../sql/transfer/parquet/desc
 import { ConfigError } from '../config/config.ts'
 import { copyIn } from './copy-streams.ts'
 import { withEarlyRelations } from './early.ts'
+import { comparedWithExport } from './edited-files.ts'
 import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
 import { prepareExtensions } from './extensions.ts'
 import { bytesOf, isPacked, unpackedName } from './file-bytes.ts'
@@ -50,8 +51,10 @@ export async function importTables(
     schema,
     files,
     keys = [],
-    renamings = [],
-  } = (await stat(from)).isDirectory() ? chosenOf(await ofFolder(from), options) : await ofFile(client, from, options)
+    remarks = [],
+  } = (await stat(from)).isDirectory()
+    ? await asEdited(client, chosenOf(await ofFolder(from), options), options)
+    : await ofFile(client, from, options)
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
     for (const i of options.append === true ? await parentsFirst(client, schema.tables) : schema.tables.keys())
@@ -69,7 +72,7 @@ export async function importTables(
     return written === counts[i] ? [] : `${file} has changed: rows exported ${written}, imported ${counts[i]}`
   })
   const doubts = keys.length === 0 ? [] : await doubtsAbout(client, schema.tables[0]!, keys)
-  const warnings = [...notes, ...changed, ...renamings, ...doubts]
+  const warnings = [...notes, ...changed, ...remarks, ...doubts]
   const rows = counts.reduce((sum, count) => sum + count, 0)
   return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
 }
@@ -153,8 +156,8 @@ interface Source {
   readonly files: readonly string[]
   /** Of a single file of JSON. */
   readonly keys?: readonly JsonKey[]
-  /** In words, for columns whose names no table can have. */
-  readonly renamings?: readonly string[]
+  /** About columns whose names no table can have, and files that were edited. */
+  readonly remarks?: readonly string[]
 }
 
 async function ofFolder(folder: string): Promise<Source> {
@@ -183,6 +186,20 @@ function chosenOf(source: Source, { from, table: said, append }: ImportOptions):
   return { schema: { ...schema, tables: [one] }, files: [file] }
 }
 
+async function asEdited(client: pg.ClientBase, { schema, files }: Source, { append }: ImportOptions): Promise<Source> {
+  const tables = [...schema.tables]
+  const remarks: string[] = []
+  for (const [i, table] of schema.tables.entries()) {
+    const format = formatRead(files[i]!)
+    if (format === undefined || table.columns.length === 0) continue
+    const present = append === true ? (await typedColumns(client, table)).map(({ name }) => name) : []
+    const { columns, warnings } = await comparedWithExport(files[i]!, format, table.columns, present)
+    tables[i] = { ...table, columns }
+    remarks.push(...warnings)
+  }
+  return { schema: { ...schema, tables }, files, remarks }
+}
+
 /** The statements of an export name its table: only the rows can go elsewhere. */
 function redirected(schema: Schema, { from, table: said, append }: ImportOptions): Schema {
   if (said === undefined || (append !== true && tablesCalled(schema.tables, said).length > 0)) return schema
@@ -207,7 +224,7 @@ async function ofFile(client: pg.ClientBase, file: string, options: ImportOption
     throw new ConfigError(`${basename(file)} cannot be imported as it is: ${adviceFor(file)}`)
   const { metadata, columns } = await describeParquet(file)
   if (metadata === undefined) return await ofColumns(client, file, columns, options)
-  return { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }
+  return await asEdited(client, { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }, options)
 }
 
 async function ofColumns(
@@ -230,7 +247,7 @@ async function ofColumns(
   return {
     schema: { tables: [table], before: [`CREATE TABLE ${nameOf(table)} (${described.join(', ')})`], after: [] },
     files: [file],
-    renamings: columns.flatMap(({ name }, i) =>
+    remarks: columns.flatMap(({ name }, i) =>
       name === names[i] ? [] : `no column can be called "${name}": it is ${names[i]} here`,
     ),
   }

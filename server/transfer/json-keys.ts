@@ -44,6 +44,13 @@ export async function jsonKeysOf(file: string): Promise<readonly JsonKey[]> {
   }))
 }
 
+export async function keyNamesOf(file: string): Promise<readonly string[]> {
+  const names = new Set<string>()
+  for await (const objects of objectsOf(file))
+    for (const object of objects) for (const name in parsed(object, file)) names.add(name)
+  return [...names]
+}
+
 function parsed({ text, line }: ObjectText, file: string): object {
   try {
     return JSON.parse(text) as object

@@ -306,7 +306,7 @@ test('generated columns, literals and defaults are stored as MariaDB 10.11 did',
     INSERT INTO g (z,b) VALUES (5,1),(1999,0),(NULL,NULL);
     CREATE TABLE l (a bit(8), b int, c enum('2','1',''), d set('x','y'), e time, f year, g float(30), h char(3) CHARACTER SET binary, i date,
       j bigint DEFAULT -9007199254740993, k bit(3) DEFAULT 5, m varchar(9) DEFAULT 'a\\n\tb', n decimal(5,2) DEFAULT (5 / 2));
-    INSERT INTO l (a,b,c,d,e,f,g,h,i) VALUES (5,0x31,1,3,1230,20,1.23456789012,'a','01-02-03'),('5',b'11','','y','-838:59:59',0,1,'abc','2020-01-01');`)
+    INSERT INTO l (a,b,c,d,e,f,g,h,i) VALUES (5,0x31,1,3,1230,20,1.23456789012,'a','01-02-03'),('5',b'11','','y','-34 22:59:59',0,1,'abc','2020-01-01');`)
   expect(left).toEqual([expect.stringContaining('g: b stays smallint')])
   expect(await answer('g')).toBe('(5,1,0.05,2,0,2,"5,)")|(1999,0,19.99,666,1,1,"1999,)")|(,,,,,,)')
   const defaults = '-9007199254740993,101,"a\\\\n\tb",2.50'

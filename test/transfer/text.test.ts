@@ -39,6 +39,7 @@ async function load(
       rows: rows.map(({ row }) => row),
     }
   } finally {
+    await client.query('COMMIT')
     client.release()
   }
 }
@@ -359,4 +360,14 @@ test.each([
     else await loadText(client, await understand(from, {}, QUIET, await columnsOf(client, 'people')), 'people', QUIET)
   })
   expect(await db.query('TABLE audit ORDER BY who')).toEqual([{ who: 'early' }, { who: 'late' }])
+})
+
+test.each([
+  [{ days: 'dmy' }, '02/03/2024', '2024-03-02'],
+  [{}, '13/03/2024', '2024-03-02'],
+  [{}, '2024-03-13', '2024-02-03'],
+] as const)('dates in an array are read as the others are: %j, %s', async (told, plain, inArray) => {
+  const table = 'CREATE TABLE people (born date, visits date[]); BEGIN'
+  const { rows } = await load(`born;visits\n${plain};{02/03/2024}\n`, told, table)
+  expect(rows).toEqual([expect.stringContaining(`{${inArray}}`)])
 })

@@ -184,6 +184,12 @@ export class TableStudy {
     }
   }
 
+  /** Whether its dates tell their order. */
+  get showsDays(): boolean {
+    const shows = (one: Kind, other: Kind): boolean => this.#columns.some((column) => column.isOnly(one, other))
+    return shows('dmy', 'mdy') !== shows('mdy', 'dmy')
+  }
+
   #settle<T extends string>(one: Kind, other: Kind, first: T, second: T, usual: T | undefined): T {
     const isFirst = this.#columns.some((column) => column.isOnly(one, other))
     const isSecond = this.#columns.some((column) => column.isOnly(other, one))

@@ -31,6 +31,8 @@ export interface Understood {
   readonly encoding: string
   readonly layout: Layout
   readonly conventions: Conventions
+  /** Their order of days was told or shown, and is no mere default. */
+  readonly knowsDays: boolean
   readonly columns: readonly (FoundColumn & { readonly name: string })[]
   readonly rows: number
   readonly first: readonly (readonly string[])[]
@@ -102,6 +104,7 @@ export async function understand(
     encoding,
     layout,
     conventions: study.conventions(layout.separator, told),
+    knowsDays: told.days !== undefined || study.showsDays,
     columns: study.found(names, told).map((column, i) => ({ ...column, name: names[i]! })),
     rows,
     first,
@@ -285,6 +288,8 @@ export async function loadText(
     }
     yield Buffer.from(text)
   }
+  // The server reads the dates within arrays and ranges.
+  if (understood.knowsDays) await client.query(`SET LOCAL DateStyle = ${conventions.days}`)
   progress.begin(name, (await stat(path)).size)
   try {
     const copy = `COPY ${table} (${target.map((each) => quoted(each.name)).join(', ')}) FROM STDIN`

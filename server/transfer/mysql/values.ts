@@ -142,6 +142,11 @@ function inputOf(text: string, { name, kind, length = 0, labels }: ValueColumn, 
     case 'year':
       return text.replace(/^\d\d?$/, fullYear)
     case 'time':
+      // The sign before days is that of their hours too.
+      if (/^-?\d+ \d/.test(text))
+        return text
+          .replace(/(\d+) (\d+):?/, (_, days, hours) => `${24 * Number(days) + Number(hours)}:`)
+          .replace(/:$/, ':00')
       // 1230 is 00:12:30, not so many seconds.
       return text.replace(/(?<=^-?)\d+(?=\.|$)/, (digits) => digits.padStart(6, '0').replace(/(..)(..)$/, ':$1:$2'))
     case 'boolean':

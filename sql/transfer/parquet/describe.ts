@@ -10,6 +10,8 @@ const NAMES: ReadonlyMap<number, string> = new Map(Object.entries(OID).map(([nam
 
 export interface Described {
   readonly metadata: string | undefined
+  /** Other programs pass the metadata on when they write a file anew. */
+  readonly isOwn: boolean
   readonly columns: readonly { readonly name: string; readonly type: string }[]
 }
 
@@ -22,5 +24,9 @@ export async function describeParquet(path: string): Promise<Described> {
     const digits = typmod === -1 ? '' : NUMERIC_TYPE.typmodOut!(typmod)
     return { name: column.element.name, type: `${NAMES.get(oid)}${digits}${isList === true ? '[]' : ''}` }
   })
-  return { metadata: file.metadata.key_value_metadata?.find(({ key }) => key === METADATA_KEY)?.value, columns }
+  return {
+    metadata: file.metadata.key_value_metadata?.find(({ key }) => key === METADATA_KEY)?.value,
+    isOwn: /^(?:Alopex|hyparquet)/.test(file.metadata.created_by ?? ''),
+    columns,
+  }
 }
