@@ -37,7 +37,7 @@ export interface Host {
   readonly keptBytes?: number
   send(to: NodeId, message: RangeMessage): void
   /** Tells a slow message from a lost one. Without it only time does. */
-  readonly traffic?: Pick<Mesh, 'breaks' | 'isArriving'>
+  readonly traffic?: Pick<Mesh, 'breaks' | 'isArriving' | 'silence'>
   /** What every member understands (../transport/version.ts). */
   version(): number
   /** How long a commit waits for a range that has no leader. */

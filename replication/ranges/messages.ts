@@ -88,8 +88,8 @@ export interface Led {
 }
 
 export type RangeBody =
-  /** `isLacking`: the sender keeps the log, and has no rows yet. */
-  | (GroupMessage & { readonly isLacking?: true })
+  /** `isLacking`: the sender keeps the log, and has no rows yet. `isAdrift`: it hears no coordinator. */
+  | (GroupMessage & { readonly isLacking?: true; readonly isAdrift?: true })
   /** The range was merged away, and the sender needs no more of it. */
   | { readonly kind: 'ended' }
   /** To the coordinator, under the system range: all that the sender leads. */

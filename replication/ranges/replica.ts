@@ -8,6 +8,7 @@
  *
  * In the column family `raft`, beside its log: `rows`, absent while it waits.
  */
+
 import { asWriteBatch } from '../../storage/engine/batch.ts'
 import type { Batch } from '../../storage/engine/engine.ts'
 import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
@@ -18,6 +19,7 @@ import { EntryStore, groupKey } from '../log/entry-store.ts'
 import { Group, type GroupMessage } from '../log/group.ts'
 import { everyone, isJoint } from '../raft/members.ts'
 import { NO_DATA } from '../raft/message.ts'
+import { SERVER_TIMING } from '../raft/timing.ts'
 import { VERSION } from '../transport/version.ts'
 import type { Copied, Copy } from './copy.ts'
 import { Desk, requestKeyOf, termOfRequests } from './desk.ts'
@@ -38,6 +40,8 @@ const STAND_CHANCE = 0.3
 
 /** A member without rows asks for votes only after so long without a leader: its log may be the only one that can win. */
 const LAST_RESORT_LOOKS = 50
+/** A leader that hears no coordinator for longer than an election takes hands over to a member that does. */
+const ADRIFT_LOOKS = 10
 
 export type Rows = 'waiting' | 'whole' | 'lacking'
 
@@ -79,6 +83,9 @@ export class Replica {
   #mayApply: (() => void) | undefined
   /** As a leader: how many looks ago each member with rows was heard. */
   readonly #heard = new Map<NodeId, number>()
+  /** Members that hear no coordinator, and so would get no requests; and for how long this one has heard none. */
+  readonly #adrift = new Set<NodeId>()
+  #adriftLooks = 0
 
   constructor(host: Host, events: ReplicaEvents, entry: RangeEntry, rows: Rows) {
     this.#host = host
@@ -128,7 +135,8 @@ export class Replica {
         version: () => VERSION,
         reader: () => system.leader,
         send: (message) => {
-          if (this.rows !== 'lacking') send(message.to, { ...message, range: id })
+          const isAdrift = message.kind === 'heartbeat-answer' && this.#adriftLooks > 0
+          if (this.rows !== 'lacking') send(message.to, { ...message, range: id, ...(isAdrift && { isAdrift }) })
           else if (message.kind !== 'vote' || this.leaderLooks >= LAST_RESORT_LOOKS)
             send(message.to, { ...message, range: id, isLacking: true })
         },
@@ -204,8 +212,10 @@ export class Replica {
 
   // ── What others ask ────────────────────────────────────────────────────────────────────────────────────────────
 
-  hear(message: GroupMessage & { readonly isLacking?: true }): void {
+  hear(message: GroupMessage & { readonly isLacking?: true; readonly isAdrift?: true }): void {
     const { kind, from } = message
+    if (message.isAdrift === true) this.#adrift.add(from)
+    else if (kind === 'heartbeat-answer') this.#adrift.delete(from)
     if (kind === 'heartbeat' || kind === 'append') {
       this.lastLeader = from
       this.leaderLooks = 0
@@ -293,14 +303,20 @@ export class Replica {
     const { group, entry } = this
     if (group === undefined) return
     group.awaits(awaited(group.members))
-    if (group.logRole.kind !== 'leader' || system.leader === undefined) return
-    if (group.isChangingMembers || isJoint(group.members)) return
+    if (group.logRole.kind !== 'leader' || group.isChangingMembers || isJoint(group.members)) return
+    const mayLead = (node: NodeId | undefined): boolean =>
+      node !== undefined &&
+      node !== self &&
+      group.members.voters.has(node) &&
+      this.#isReady(node) &&
+      !this.#adrift.has(node)
+    const inTouch = this.#adriftLooks >= ADRIFT_LOOKS ? [...group.members.voters].find(mayLead) : undefined
+    if (inTouch !== undefined) group.transfer(inTouch)
+    if (inTouch !== undefined || system.leader === undefined) return
     const wanted = wantedMembers(entry, system.members)
     const first = wantedLeader(entry, wanted, system.leader)
     const others = wanted.voters.has(self) ? [] : [...wanted.voters]
-    const next = [first, ...others].find(
-      (node) => node !== undefined && node !== self && group.members.voters.has(node) && this.#isReady(node),
-    )
+    const next = [first, ...others].find(mayLead)
     if (next !== undefined) group.transfer(next)
     else if (!isJoint(system.members)) {
       const steps = stepsTo(wanted, group.members, self, this.#isReady)
@@ -322,10 +338,19 @@ export class Replica {
     if (pauseMs < CAMPAIGN_MS.last) this.#host.clock.after(pauseMs, () => this.campaign(2 * pauseMs))
   }
 
+  /** A node without a vote never gives its leader up for mere silence. */
+  get #hearsCoordinator(): boolean {
+    const { id: self, system, traffic, timing = SERVER_TIMING } = this.#host
+    if (system.leader === undefined) return false
+    if (system.leader === self || traffic === undefined) return true
+    return (traffic.silence(system.leader) ?? Number.POSITIVE_INFINITY) < timing.electionMinMs
+  }
+
   look(): void {
     const { system, clock } = this.#host
     this.looks++
     this.leaderLooks++
+    this.#adriftLooks = this.#hearsCoordinator ? 0 : this.#adriftLooks + 1
     for (const [node, looks] of this.#heard) this.#heard.set(node, looks + 1)
     this.copy?.look(this.#pageLooks)
     this.steer()

@@ -51,3 +51,13 @@ test('a query whose way to a replica is dropped in silence can be asked again', 
   await expect(ask('select note from t')).rejects.toMatchObject({ code: '40001' })
   expect(await ask('select note from t')).toEqual([{ note: 'old' }])
 })
+
+test('a range whose leader is cut off from the coordinator alone is led by the third node', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const { nodes, network, ask } = await start(true)
+  await until(async () => (await ask("select alopex_move(range, 'b') from alopex_ranges('t')")).length > 0)
+  network.cut((from, to) => from !== 'c' && to !== 'c')
+  await until(async () => (await nodes.ask(nodes.all[2]!, "update t set note = 'new' returning id")).length === 1)
+  expect(await ask('select note from t')).toEqual([{ note: 'new' }])
+})
