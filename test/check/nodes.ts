@@ -45,7 +45,7 @@ export class Nodes {
   }
 
   /** A node that says nothing for `patienceMs` is replaced, and waited for no more. A distributed cluster splits and merges all the time. */
-  static async start(patienceMs: number, network?: Network, isDistributed = false): Promise<Nodes> {
+  static async start(patienceMs: number, network?: Network, isDistributed = false, third = 'replica'): Promise<Nodes> {
     const nodes = new Nodes(network, isDistributed)
     writeFileSync(
       nodes.#config,
@@ -60,7 +60,7 @@ export class Nodes {
         await nodes.#start(
           name,
           '--mode',
-          'replica',
+          name === 'c' ? third : 'replica',
           '--primary',
           `${first.host}:${first.server.port}`,
           '--token',

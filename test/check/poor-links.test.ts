@@ -61,3 +61,17 @@ test('a range whose leader is cut off from the coordinator alone is led by the t
   await until(async () => (await nodes.ask(nodes.all[2]!, "update t set note = 'new' returning id")).length === 1)
   expect(await ask('select note from t')).toEqual([{ note: 'new' }])
 })
+
+test('a replica is not promoted by force past a witness that it reaches', { timeout: LIMIT_MS }, async () => {
+  const nodes = await Nodes.start(5000, undefined, false, 'witness')
+  onTestFinished(() => nodes.dispose(), LIMIT_MS)
+  nodes.network.cut((from, to) => from !== 'c' && to !== 'c')
+  const promote = () =>
+    nodes.ask(nodes.all[1]!, 'select alopex_promote(true)').then(
+      () => 'promoted',
+      ({ message }) => message,
+    )
+  let answer = ''
+  await until(async () => !(answer = await promote()).endsWith('is there'))
+  expect(answer).toContain('elect a primary by themselves')
+})

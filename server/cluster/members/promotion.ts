@@ -166,12 +166,14 @@ export class Promotions {
   async #compareLogs(): Promise<{ readonly asked: readonly string[]; readonly newest: string | undefined }> {
     // Also silent ones: replicas have nothing to say to each other.
     const isConnected = (node: NodeId): boolean => this.#mesh.silence(node) !== undefined
-    const others = replicasOf(this.#roster.holders, this.#roster.self).filter(isConnected)
+    // And a witness: its answer shows that no force is needed.
+    const others = replicasOf(this.#roster.members, this.#roster.self).filter(isConnected)
     this.#positions.clear()
     for (let waited = 0; waited < ASK_MS && others.some((node) => !this.#positions.has(node)); waited += 50) {
       for (const node of others) this.#mesh.send(node, { kind: 'position?', promotion: this.current })
       await sleep(50)
     }
+    for (const [node, { isWitness }] of this.#roster.contacts()) if (isWitness) this.#positions.delete(node)
     const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
     const isNewer = (a: Position, b: Position): boolean => a.term > b.term || (a.term === b.term && a.index > b.index)
     let newest: NodeId | undefined
@@ -197,7 +199,7 @@ export class Promotions {
       })
     if (this.#roster.canElect)
       throw sqlError('55000', 'the nodes that are there elect a primary by themselves', {
-        hint: 'It takes some seconds: alopex-cli replication status.',
+        hint: 'It takes some seconds, unless they still have one that only this node cannot reach: alopex-cli replication status.',
       })
   }
 

@@ -8,8 +8,10 @@
  * The functions are known by their bodies' names (pg_proc.prosrc): what each does to the order of one argument while the
  * other stays the same.
  */
+
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
+import { Numeric } from '../../types/value.ts'
 import type { Order } from '../path.ts'
 
 /** What a function does to the order of its argument at this place; `sign`: as the sign of the other (constant) argument. */
@@ -48,7 +50,7 @@ export function distanceIn(
   if (isDistance(e)) return { call: e, turned: false }
   const source = catalog.function(e.function)?.source ?? ''
   // That is how PostgreSQL's users ask for an exact order, without the index.
-  if (source === 'float8pl' && e.args.some((arg) => arg.kind === 'const' && arg.value === 0)) return undefined
+  if (source === 'float8pl' && e.args.some((arg) => isZero(arg, catalog))) return undefined
   const effects = MONOTONE[source]
   if (effects === undefined) return undefined
   for (const [i, effect] of effects.entries()) {
@@ -61,6 +63,13 @@ export function distanceIn(
     return inner && { call: inner.call, turned: inner.turned !== turns < 0 }
   }
   return undefined
+}
+
+function isZero(e: Expression, catalog: Catalog): boolean {
+  if (e.kind === 'const') return e.value === 0 || (e.value instanceof Numeric && e.value.units === 0)
+  return (
+    e.kind === 'call' && catalog.function(e.function)?.name === 'float8' && e.args.every((arg) => isZero(arg, catalog))
+  )
 }
 
 function signOf(e: Expression | undefined): 1 | -1 | undefined {
