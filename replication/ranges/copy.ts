@@ -7,7 +7,7 @@ import { WriteBatch } from '../../storage/engine/batch.ts'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { RangeEntry } from '../../storage/router/directory.ts'
 import type { Snapshot } from '../raft/message.ts'
-import type { Host } from './host.ts'
+import { excuses, type Host } from './host.ts'
 import type { CopiedPage, Cursor, PageWanted } from './messages.ts'
 
 const AGAIN_LOOKS = 3
@@ -79,7 +79,7 @@ export class Copy {
   /** `busyLooks`: so much longer a page may take. */
   look(busyLooks: number): void {
     const asking = this.#asking
-    if (asking === undefined || this.#host.traffic?.isArriving(this.#from) === true) return
+    if (asking === undefined || excuses(this.#host, this.#from)) return
     if (++asking.looks >= PATIENT_LOOKS + busyLooks) this.cancel()
     else if (asking.looks % (AGAIN_LOOKS + busyLooks) === 0) this.#ask(asking.wanted)
   }

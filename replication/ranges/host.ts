@@ -17,6 +17,11 @@ export const LOOK_MS = 200
 /** How many looks more a message may take. None, unless it has a huge value: nodes say nothing while they take that in. */
 export const looksFor = ({ data }: { readonly data: Uint8Array }): number => Math.floor(data.length / (2 << 20))
 
+/** While a node's long messages arrive, one look in so many counts against its answer: that may be among them, or never come. */
+const SLOWED_LOOKS = 16
+export const excuses = ({ traffic, clock }: Host, node: NodeId | undefined): boolean =>
+  node !== undefined && traffic?.isArriving(node) === true && Math.floor(clock.now() / LOOK_MS) % SLOWED_LOOKS !== 0
+
 /** Keeps something that is derived from this node's rows. */
 export interface RowsWatcher {
   /** They are in the store, and the whereabouts do not tell of them yet. */

@@ -48,7 +48,8 @@ export interface LinkOptions {
   send(to: NodeId, message: Request | Peek): void
   /** As of the mesh; undefined: any message may be lost. */
   breaks(node: NodeId): number | undefined
-  isArriving(node: NodeId): boolean
+  /** This look does not count against that node's answer. */
+  excuses(node: NodeId | undefined): boolean
   /** Another coordinator has begun. */
   superseded(): void
 }
@@ -192,12 +193,11 @@ export class Link implements RangeLog, FarLog {
     const patience = PATIENT_LOOKS + busyLooks
     const leader = this.#options.leader()
     for (const [id, peeking] of this.#peeking) {
-      if (++peeking.looks < patience) continue
+      if (this.#options.excuses(leader) || ++peeking.looks < patience) continue
       if (leader === undefined) {
         this.#peeking.delete(id)
         peeking.reject(rangeAway(this.#options.range))
-      } else if (peeking.looks % patience === 0 && !this.#options.isArriving(leader))
-        this.#options.send(leader, peeking.peek)
+      } else if (peeking.looks % patience === 0) this.#options.send(leader, peeking.peek)
     }
     if (this.#pending.length === 0 || ++this.#looks < patience) return
     if (this.#looks >= NEAR_LOOKS) this.applied(false)

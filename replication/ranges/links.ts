@@ -8,7 +8,7 @@ import type { RangeLog } from '../../storage/range/log.ts'
 import { notLeader } from '../log/commits.ts'
 import { everyone } from '../raft/members.ts'
 import { PLACES_VERSION } from '../transport/version.ts'
-import { type Host, LOOK_MS } from './host.ts'
+import { excuses, type Host, LOOK_MS } from './host.ts'
 import { Link } from './link.ts'
 import type { Answer, Led, Peeked } from './messages.ts'
 import type { Replicas } from './replicas.ts'
@@ -123,7 +123,7 @@ export class Links {
       },
       send: (to, message) => send(to, { ...message, range }),
       breaks: (node) => this.#host.traffic?.breaks(node),
-      isArriving: (node) => this.#host.traffic?.isArriving(node) === true,
+      excuses: (node) => excuses(this.#host, node),
       superseded: () => {
         this.#closeLinks()
         resign(`range ${range} has heard of a later coordinator`)

@@ -26,7 +26,7 @@ import type { Group } from '../log/group.ts'
 import { everyone, isJoint } from '../raft/members.ts'
 import type { Members } from '../raft/message.ts'
 import { PLACES_VERSION } from '../transport/version.ts'
-import { type Host, LOOK_MS } from './host.ts'
+import { excuses, type Host, LOOK_MS } from './host.ts'
 import { Links } from './links.ts'
 import type { RangeMessage, SystemCopy } from './messages.ts'
 import { Replicas } from './replicas.ts'
@@ -271,8 +271,7 @@ export class RangeGroups {
   #lookSoon(): void {
     this.#cancelLook = this.#host.clock.after(LOOK_MS, () => {
       this.#lookSoon()
-      const { system, traffic } = this.#host
-      if (system.leader === undefined || traffic?.isArriving(system.leader) !== true) this.#systemLooks--
+      if (!excuses(this.#host, this.#host.system.leader)) this.#systemLooks--
       const ended = [...this.#replicas.entries.values()].filter(({ endedAt }) => endedAt !== undefined)
       for (const id of this.#complete.keys()) if (!this.#replicas.entries.has(id)) this.#complete.delete(id)
       if (ended.length > 0) this.#replicas.follow()

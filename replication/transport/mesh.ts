@@ -7,6 +7,7 @@
  *     listener ──▶ { proof, version, instance }                then messages, one way, and signs of life the other way
  *
  * Short messages that must not wait behind megabytes, such as heartbeats, overtake them: they go the way of the signs of life.
+ * They count only while the usual way carries something too: a leader whose entries are stuck has to seem silent.
  * A message is lost when there is no connection: Raft sends again. Nodes that are reached from other machines speak TLS, each side
  * with a certificate of the cluster (certificate.ts): whoever has none is not even greeted. On one machine they do without.
  * A member is whoever answers at its address: while that process lives, another with its number (a copy of its folder) is not heard.
@@ -33,6 +34,8 @@ const HELLO_MS = 5000
 /** A machine that was switched off does not close its connections: who is dialled says every second that it is there. */
 const ALIVE_MS = 1000
 const SILENT_TIMES_MAX = 5
+/** Without a byte on the usual way, what overtakes is ignored. When that has lasted, the connection is made anew. */
+const STUCK_MS = { ignored: 2500, ended: 15_000 }
 /** Two may be of a process that has died: one was read before, and one still on its way. */
 const OUTLIVED_SIGNS = 3
 
@@ -97,6 +100,7 @@ interface Heard {
   /** When its last message came, and its last bytes. */
   at: number
   bytesAt: number
+  ignoredSince: number | undefined
 }
 
 /** What a Peer needs of its mesh. */
@@ -180,8 +184,11 @@ export class Mesh {
         // A dead leader's last heartbeat must not come after `lost`.
         const heard = this.#bothWays(node)
         if (heard === undefined) return
-        heard.at = performance.now()
-        this.#options.received(message, node)
+        const now = performance.now()
+        if (now - heard.bytesAt < STUCK_MS.ignored) {
+          heard.at = now
+          this.#options.received(message, node)
+        } else if (now - (heard.ignoredSince ??= now) > STUCK_MS.ended) heard.socket.destroy()
       },
       mayHaveLost: () => this.#noteBreak(node),
     }
@@ -269,6 +276,7 @@ export class Mesh {
     onFrames(socket, reader, (value) => {
       if (from !== undefined) {
         if (this.#peers.get(from)?.isOtherThan(instance) === true) return void socket.destroy()
+        if ('isAlive' in (value as object)) return
         const heard = this.#heard.get(from)
         if (heard?.socket === socket) heard.at = performance.now()
         received(value, from)
@@ -295,11 +303,13 @@ export class Mesh {
       // If that process was only paused, it has to say again where it listens.
       if (before?.instance !== instance) before?.socket.destroy()
       const back = versionOf(hello) >= OVERTAKING_VERSION ? new Outbox(socket) : undefined
-      const heard = { socket, reader, back, instance, at: performance.now(), bytesAt: 0 }
+      const at = performance.now()
+      const heard: Heard = { socket, reader, back, instance, at, bytesAt: at, ignoredSince: undefined }
       this.#heard.set(from, heard)
       this.#noteBreak(from)
       socket.on('data', () => {
         heard.bytesAt = performance.now()
+        heard.ignoredSince = undefined
       })
       write(socket, greeting)
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
@@ -366,6 +376,7 @@ class Peer {
       answers?.connected(this.#node, false)
     })
     let silentTimes = 0
+    let isOvertaken = false
     const reader = new FrameReader(HELLO_BYTES_MAX)
     socket.on('data', () => {
       silentTimes = 0
@@ -392,6 +403,7 @@ class Peer {
       else {
         this.#isProved = true
         this.#instance = instance
+        isOvertaken = this.#dialler.options.overtakes !== undefined && versionOf({ version }) >= OVERTAKING_VERSION
         if (versionOf({ version }) < 2) clearInterval(this.#alive)
         reader.frameBytesMax = FRAME_BYTES_MAX
         this.#dialler.mayHaveLost()
@@ -400,6 +412,7 @@ class Peer {
     })
     // Counted, not timed: when this node itself was held up, the other's signs of life are still unread.
     this.#alive = setInterval(() => {
+      if (isOvertaken) write(socket, { isAlive: true })
       if (silentTimes === 0) this.#lifeSigns++
       if (++silentTimes > SILENT_TIMES_MAX) socket.destroy()
     }, ALIVE_MS)

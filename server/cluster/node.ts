@@ -149,7 +149,8 @@ export class Node implements Cluster {
     const roster = new Roster(nodeId(identity.id), mesh)
     this.#roster = roster
     this.#promotions = new Promotions({ roster, mesh, log })
-    this.#lines = new Lines({ roster, secret: this.#secret, log, syncTimeoutMs, clusterTimeoutMs })
+    const reaches = (node: NodeId): boolean => mesh.reaches(node)
+    this.#lines = new Lines({ roster, secret: this.#secret, log, reaches, syncTimeoutMs, clusterTimeoutMs })
     this.#sessions = new Sessions({ roster, mesh, database: () => this.#serving.database, syncTimeoutMs })
     this.#copies = new Copies(roster, mesh)
     this.#readers = new ReplicaReaders({ roster, syncTimeoutMs, replicaReadMs: options.replicaReadMs })
@@ -171,7 +172,6 @@ export class Node implements Cluster {
     this.#serving = serving
     this.confirm = serving.confirm
     const openGroup = (): Promise<void> => this.#openGroup()
-    const reaches = (node: NodeId): boolean => mesh.reaches(node)
     const room = (this.#room = new Room(options, state, roster))
     this.#recovery = new Recovery(options, { state, roster, serving, room, secret: this.#secret, openGroup, reaches })
     // The coordinator is one of the holders.

@@ -335,7 +335,14 @@ class PgListener implements Listener {
     client.slot &&= socket.destroyed
     messages.readyForQuery(output.to, 'I')
     output.flush()
-    const where = { user, clientAddress: client.address, clientPort: socket.remotePort, ...client.handshake.encryption }
+    const serverAddress = socket.localAddress && plainAddress(socket.localAddress)
+    const where = {
+      user,
+      serverAddress,
+      clientAddress: client.address,
+      clientPort: socket.remotePort,
+      ...client.handshake.encryption,
+    }
     const accept = async (strand: Strand, { database, parameters, role, client: from }: Opening): Promise<Opened> => {
       const own = strand as Duplex as Socket
       const wire = { socket: own, reader: new FrameReader(this.#messageBytesMax), output: new Output(own) }

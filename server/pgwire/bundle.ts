@@ -91,10 +91,11 @@ export class Bundle {
     })
   }
 
-  /** The side that calls begins, and the other one follows. */
-  endAfterSilence(limitMs: () => number): void {
+  /** The side that calls begins, and the other one follows. `isStill`: the whole node is, which is for others to judge. */
+  endAfterSilence(limitMs: () => number, isStill = () => false): void {
     if (this.#beating !== undefined || this.socket.destroyed) return
     const beat = (): void => {
+      if (isStill()) this.#missedBeats = 0
       if (++this.#missedBeats > this.#missedBeatsMax) this.#trunk.destroy()
       else this.#send(NO_STRAND, 'credit', Math.min(Math.max(Math.ceil(limitMs() / BEAT_MS), BEATS.least), BEATS.most))
     }

@@ -267,7 +267,7 @@ export interface Txn {
   readonly snapshot: Timestamp
   /** True once something was written or locked: the transaction has to commit through the log. */
   readonly hasWrites: boolean
-  /** It has dropped or emptied something. */
+  /** It has dropped or emptied something, and written little. */
   readonly makesRoom: boolean
   /** Unversioned state, as it is now and whoever has put it, is durable once this transaction has committed. */
   relyOnState(): void

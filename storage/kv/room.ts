@@ -5,6 +5,8 @@ import type { LocalKv } from './open-kv.ts'
 
 const FREE_BYTES = 32 << 20
 const STEP_BYTES = 4 << 20
+/** One that writes more beside what it drops, as when a table is written anew, does not count as making room. */
+export const BESIDE_REMOVALS_BYTES = 1 << 20
 const tooLarge = (message: string) => new KvError({ kind: 'too-large' }, message)
 
 export const firstRoom = ({ txnBytesMax }: LocalKv): number => Math.min(FREE_BYTES, txnBytesMax)

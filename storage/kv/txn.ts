@@ -43,7 +43,7 @@ import type {
 } from './kv.ts'
 import type { LocalKv } from './open-kv.ts'
 import type { HeldLocks } from './prepared.ts'
-import { firstRoom, moreRoom } from './room.ts'
+import { BESIDE_REMOVALS_BYTES, firstRoom, moreRoom } from './room.ts'
 
 interface Mark extends Savepoint {
   readonly rowLocks: LocksMark
@@ -116,7 +116,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   get makesRoom(): boolean {
-    return (this.#removals?.length ?? 0) > 0
+    return (this.#removals?.length ?? 0) > 0 && this.#writes!.bytes <= BESIDE_REMOVALS_BYTES
   }
 
   relyOnState(): void {
@@ -193,7 +193,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   #writesAnything(): boolean {
-    return (this.#writes !== undefined && this.#writes.count > 0) || this.makesRoom
+    return (this.#writes !== undefined && this.#writes.count > 0) || (this.#removals?.length ?? 0) > 0
   }
 
   #written(refused?: Key): Footprint {

@@ -42,6 +42,8 @@ export class Proxies implements Network {
   #cut: Cut = () => false
   /** Of each connection, in each direction. */
   bytesPerSecond: number | undefined
+  /** What this node sends gets stuck for good at the first large piece, as where packets are too large for a tunnel. */
+  choked: string | undefined
   readonly #resting = new Set<Socket>()
 
   constructor(pids: () => ReadonlyMap<string, number>) {
@@ -66,6 +68,8 @@ export class Proxies implements Network {
       ] as const) {
         from.on('data', (data) => {
           if (!this.#connections.has(connection)) return
+          const isChoked = from === near && this.choked !== undefined && connection.dialler === this.choked
+          if (isChoked && data.length > 9000) return void this.#resting.add(from.pause())
           if (!to.write(data)) from.pause()
           if (this.bytesPerSecond === undefined) return
           this.#resting.add(from.pause())

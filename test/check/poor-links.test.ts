@@ -75,3 +75,13 @@ test('a replica is not promoted by force past a witness that it reaches', { time
   await until(async () => !(answer = await promote()).endsWith('is there'))
   expect(answer).toContain('elect a primary by themselves')
 })
+
+test('a primary whose entries are stuck is replaced, though its heartbeats get through', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const { nodes, network, ask, second } = await start(false)
+  network.choked = 'a'
+  await expect(ask("insert into t values (2, repeat('x', 100000))")).rejects.toThrow()
+  await until(async () => (await nodes.ask(second, "update t set note = 'new' returning id")).length === 1)
+  expect((await nodes.primary())?.name).not.toBe('a')
+})

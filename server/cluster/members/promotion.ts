@@ -105,11 +105,12 @@ export class Promotions {
     }
   }
 
-  #hearLeader({ kind, standing }: NodeMessage, leader: NodeId): void {
+  #hearLeader(message: NodeMessage, leader: NodeId): void {
+    const { kind, standing } = message
     if (kind !== 'heartbeat' && kind !== 'snapshot') return
     if (this.#roster.contacts().get(leader)?.isWitness !== true) this.#standing = standing ?? this.#standing
-    else if (kind === 'snapshot' && this.#strandedIn !== this.#roster.group.term) {
-      this.#strandedIn = this.#roster.group.term
+    else if (kind === 'snapshot' && this.#strandedIn !== message.term) {
+      this.#strandedIn = message.term
       this.#options.log.warn(
         'this node has missed more than the witness keeps, and cannot take over. Start the old primary; or give up what was missed: alopex-cli replication promote --force',
       )
@@ -192,6 +193,7 @@ export class Promotions {
     if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
     if (this.#roster.contacts().get(this.#roster.self)?.isForReads)
       throw sqlError('55000', 'this node is a read replica: it never leads')
+    // Whether another node has more is asked all the same.
     if (this.#strandedIn === this.#roster.group.term) return
     if (leader !== undefined && this.#roster.isThere(leader))
       throw sqlError('55000', `the primary "${this.#roster.nameOf(leader)}" is there`, {

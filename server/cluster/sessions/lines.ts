@@ -22,6 +22,8 @@ export interface LinesOptions {
   readonly roster: Roster
   readonly secret: Buffer
   readonly log: Log
+  /** Its main thread gives signs of life on another connection. */
+  reaches(node: NodeId): boolean
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
 }
@@ -81,7 +83,7 @@ export class Lines {
 
   /** All sessions there share one connection. */
   async #call(node: NodeId, { address, host }: Contact, way: Call): Promise<Line | undefined> {
-    const { roster, secret, syncTimeoutMs } = this.#options
+    const { roster, secret, syncTimeoutMs, reaches } = this.#options
     const [to, isEncrypted] = [addressOf(address), host !== undefined]
     const since = roster.ranges !== undefined && way.role === 'primary' ? PLACES_VERSION : BUNDLES_VERSION
     if (roster.version < since) return callFor(to, secret, isEncrypted, way)
@@ -91,7 +93,7 @@ export class Lines {
       const calling = callForBundle(to, secret, isEncrypted)
       this.#bundles.set(name, calling)
       calling.then((bundle) => {
-        bundle.endAfterSilence(syncTimeoutMs)
+        bundle.endAfterSilence(syncTimeoutMs, () => !reaches(node))
         this.#watched({ socket: bundle.socket, cancel() {} }, node, way.role).socket.on('close', forget)
       }, forget)
     }

@@ -651,11 +651,11 @@ export class LiveIndex implements VectorIndex {
     this.#awaitsTurn = true
     inSpareTime(async () => {
       this.#awaitsTurn = false
-      if (this.#state === 'ready' && hasGrown(MEASURED_AGAIN.inSpareTime)) await this.#measure()
+      if (this.#state === 'ready' && hasGrown(MEASURED_AGAIN.inSpareTime)) await this.#measure(false)
     })
   }
 
-  #measure(): Promise<void> {
+  #measure(isWorthCheckpoint = true): Promise<void> {
     const slots = this.#slots
     this.#measuredSlots = slots.linked
     const before = this.#calibration.table
@@ -666,7 +666,8 @@ export class LiveIndex implements VectorIndex {
       .run(slots.graph, slots.linked, isOver, judging)
       .then(() => {
         if (this.#calibration.table === before) return
-        this.#isMeasured = true
+        this.#isUnsaved = true
+        this.#isMeasured ||= isWorthCheckpoint
         if (this.#linker.work === undefined) this.#wantCheckpoint()
       })
       .catch((error: unknown) => {
