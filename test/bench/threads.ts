@@ -31,7 +31,8 @@ const CLOSE_ROUNDS = 4
 const JUDGED_ROUNDS = 8
 /** Two processes of one program differ by some percent for as long as they run. So many rounds are taken of each. */
 const ROUNDS_OF_START = 2
-const WARMING_ROUNDS = 3
+/** Of a second each. A lone client takes longer to have all its code compiled. */
+const WARMING_ROUNDS = { many: 3, lone: 12 }
 const THREAD_MEGABYTES = { floor: 60, aim: 45 }
 
 /** Every thousandth account; each session has others. */
@@ -52,8 +53,8 @@ interface Work {
   readonly lines: readonly Line[]
   /** It takes long, and threads have no part in it: the server with one is left out. */
   readonly isLong?: boolean
-  /** Some runs before the rounds do not count: Alopex has much code to compile for it. */
-  readonly warmsUp?: boolean
+  /** So many runs before the rounds do not count: Alopex has much code to compile for it. */
+  readonly warmingRounds?: number
   /** The servers are closer to one another than a round is to the next: it gets more rounds. */
   readonly isClose?: boolean
   /** Alopex is compared with itself: both are started anew, again and again. */
@@ -107,7 +108,7 @@ function aggregates(changes: boolean): Work[] {
 const againstOneThread = (name: string, counts: readonly number[], ...args: string[]): Work => ({
   lines: counts.map((clients) => ({ name: `${name}, ${clients} clients`, floor: 1, aim: 1.2, of: 'to 1 thread' })),
   isClose: true,
-  warmsUp: true,
+  warmingRounds: WARMING_ROUNDS.many,
   restarts: true,
   async run(server) {
     const rates: number[] = []
@@ -121,15 +122,15 @@ const WORKS: readonly Work[] = [
   againstOneThread('pgbench -S', [8, 32], '-S'),
   // The clients have little to do for these: a core is left even where there are two.
   benched({ name: 'sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS),
-  { ...benched({ name: 'with TLS: pgbench -S, 8 clients' }, 8, '-S', WITH_TLS), warmsUp: true },
+  { ...benched({ name: 'with TLS: pgbench -S, 8 clients' }, 8, '-S', WITH_TLS), warmingRounds: WARMING_ROUNDS.many },
   benched({ name: 'with TLS: sums of 300 rows, 8 clients' }, 8, '-f', SHORT_SUMS, WITH_TLS),
   repeated({ name: 'full sort', floor: 0.8, aim: 1.2 }, { query: SORT, count: 1, changes: false }),
   repeated({ name: 'a filter that computes' }, { query: FILTER, count: 1, changes: false }),
   ...aggregates(false),
   ...aggregates(true),
   againstOneThread('TPC-B', [32, 8]),
-  { ...benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1), warmsUp: true },
-  { ...benched({ name: 'updates of 100 rows, 8 clients' }, 8, '-f', MANY_ROWS), warmsUp: true },
+  { ...benched({ name: 'TPC-B, 1 client', floor: 0.9, aim: 1.2 }, 1), warmingRounds: WARMING_ROUNDS.lone },
+  { ...benched({ name: 'updates of 100 rows, 8 clients' }, 8, '-f', MANY_ROWS), warmingRounds: WARMING_ROUNDS.many },
   {
     lines: [
       { name: `DELETE of half of ${DELETED_OF.toLocaleString('en-US')} rows`, floor: 0.8, aim: 1.2 },
@@ -209,7 +210,7 @@ export async function benchThreads(words: readonly string[]): Promise<void> {
     for (const server of servers) await server.dispose()
   }
   const about = `${new Date().toISOString().slice(0, 10)}, ${availableParallelism()} cores, which the clients share.`
-  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone, ${JUDGED_ROUNDS * rounds} where it has a floor; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(JUDGED_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, which trade their stores and places each time, and its standard error.\n\n${table.join('\n')}\n\n${costs}`
+  const text = `${about} Medians of ${rounds} interleaved rounds, of ${CLOSE_ROUNDS * rounds} for pgbench alone, ${JUDGED_ROUNDS * rounds} where it has a floor; a ratio is the median of the rounds' ratios. With ± it is the geometric mean over ${(JUDGED_ROUNDS * rounds) / ROUNDS_OF_START} starts of both servers, which trade their stores and places each time, and its standard error. A lone client's first ${WARMING_ROUNDS.lone} s after a start do not count.\n\n${table.join('\n')}\n\n${costs}`
   console.log(`\n${text}`)
   if (words.length === 1) writeResults('performance', 'threads', text)
 }
@@ -234,8 +235,7 @@ type Samples = (readonly number[])[][]
 
 async function sampled(work: Work, servers: readonly TestServer[], rounds: number): Promise<Samples> {
   const samples: Samples = servers.map(() => [])
-  for (const server of work.warmsUp === true ? servers.slice(1) : [])
-    for (let i = 0; i < WARMING_ROUNDS; i++) await work.run(server)
+  for (const server of servers.slice(1)) for (let i = 0; i < (work.warmingRounds ?? 0); i++) await work.run(server)
   // What a server still does after its turn slows the next one.
   for (let round = 0; round < rounds; round++)
     for (const i of round % 2 === 0 ? [0, 1, 2] : [0, 2, 1])
