@@ -37,7 +37,7 @@ export type { ChangeReader } from './changes.ts'
 export type { RangeState } from './cuts.ts'
 /** A transaction for a thread that has no locks. */
 export { DraftTxn } from './draft.ts'
-export type { PreparedTxn } from './prepared.ts'
+export { headOf, nameOfHead, type PreparedTxn } from './prepared.ts'
 
 /** Threads that read the newest snapshot on their own, without transactions and locks. */
 export interface OtherThreads {
