@@ -40,7 +40,7 @@ test.each([
 
 test('a page that came too late is waited for the next time, and asked for once', async () => {
   const send = vi.fn()
-  const host = { engine: openMemoryEngine(), clock: systemClock, send } as unknown as Host
+  const host = { engine: openMemoryEngine(), clock: systemClock, system: {}, send } as unknown as Host
   const replica = new Replica(host, {} as ReplicaEvents, { ...TABLES, id: rangeId(2), epoch: 1 }, 'lacking')
   const data = batchOf(20).serialize()
   const attempt = () => {
