@@ -17,7 +17,10 @@ export function discardDropped(engine: Engine, batches: readonly Batch[], failed
     if (!asWriteBatch(batch).deletesRanges) continue
     forEachOperation(batch.serialize(), (operation) => {
       if (operation.kind !== 'deleteRange') return
-      const span = { from: splitStored(operation.from).user, to: splitStored(operation.to).user }
+      const span = withNeighbours(engine, {
+        from: splitStored(operation.from).user,
+        to: splitStored(operation.to).user,
+      })
       const turn = Promise.resolve(turns.get(engine)).then(() => discard(engine, span))
       turns.set(
         engine,
@@ -25,6 +28,18 @@ export function discardDropped(engine: Engine, batches: readonly Batch[], failed
       )
     })
   }
+}
+
+const recent = new WeakMap<Engine, readonly KeySpan[]>()
+const RECENT_MAX = 128
+
+/** Each range purges its own part of a table. For one alone, a full disk has no room to write the others' share of its files anew. */
+function withNeighbours(engine: Engine, { from, to }: KeySpan): KeySpan {
+  const known = recent.get(engine) ?? []
+  const [before, behind] = [known.find((each) => each.to === from), known.find((each) => each.from === to)]
+  const whole = { from: before?.from ?? from, to: behind?.to ?? to }
+  recent.set(engine, [...known.filter((each) => each !== before && each !== behind), whole].slice(-RECENT_MAX))
+  return whole
 }
 
 const isLeftToMerging = (error: Error): boolean =>

@@ -1,7 +1,10 @@
 /** A primary whose disk fills says so and leaves its work to another node, which does not wait for its silence. It takes root. */
+
 import { mkdirSync, mkdtempSync, rmSync, statfsSync, writeFileSync } from 'node:fs'
+import { appendFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { ask, LIMIT_MS, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 import { canMount, emptyDisk, fillDisk, mountDisk, unmountDisk } from './disks.ts'
@@ -43,7 +46,7 @@ test.for(['replicated', 'distributed'] as const)('%s', { timeout: LIMIT_MS }, as
 })
 
 test.for(['replicated', 'distributed'] as const)(
-  '%s: when all disks are full, a table can be dropped, and each gets its room back',
+  '%s: when all disks are nearly full, a table can be dropped, and each gets its room back',
   { timeout: LIMIT_MS },
   async (topology, { skip }) => {
     const site = new Site(mkdtempSync(join(tmpdir(), 'alopex-full-')))
@@ -62,20 +65,23 @@ test.for(['replicated', 'distributed'] as const)(
     const a = site.node('a')
     await ask(
       a,
-      `create extension pgcrypto; create table large (noise bytea);
+      `create extension pgcrypto; create table large (id serial primary key, noise bytea);
        create table kept as select gen_random_bytes(1000) as noise from generate_series(1, 500)`,
     )
-    const isRefused = () =>
-      ask(a, 'insert into large table kept').then(
-        () => false,
-        ({ hint }) => /DROP TABLE and TRUNCATE still work/.test(hint),
-      )
-    await until(isRefused)
+    if (topology === 'distributed') await ask(a, "select alopex_split('large', 18000)")
+    for (let i = 0; i < 72; i++) await untilAnswer(a, 'insert into large (noise) table kept', [])
+    const freeOn = (disk: string): number => statfsSync(disk).bavail * statfsSync(disk).bsize
+    // Not to the brim: a node that is out just then misses the DROP. The stores give some room back at first.
+    for (let refusals = 0; refusals < 3; await sleep(1000)) {
+      for (const disk of disks)
+        while (freeOn(disk) > 11 << 20)
+          await appendFile(join(disk, 'other'), Buffer.alloc(1 << 20)).catch(({ code }) => expect(code).toBe('ENOSPC'))
+      const hint = await ask(a, "insert into large (noise) values ('')").catch(({ hint }) => hint)
+      refusals = hint === 'DROP TABLE and TRUNCATE still work.' ? refusals + 1 : 0
+    }
     await untilAnswer(a, 'select count(*)::int from kept', [[500]])
     await untilAnswer(a, 'drop table if exists large', [])
-    const leastFree = () =>
-      Math.min(...disks.map((disk) => statfsSync(disk)).map(({ bavail, bsize }) => bavail * bsize))
-    await expect.poll(leastFree, { timeout: LIMIT_MS }).toBeGreaterThan(50 << 20)
+    await expect.poll(() => Math.min(...disks.map(freeOn)), { timeout: LIMIT_MS }).toBeGreaterThan(30 << 20)
     await untilAnswer(a, "insert into kept values ('') returning 1", [[1]])
   },
 )

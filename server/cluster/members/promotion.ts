@@ -66,7 +66,7 @@ export class Promotions {
   /** As the primary has last told it. */
   #standing: Standing | undefined
   /** The term in which a witness has led that no longer had all that this node lacks. */
-  #strandedIn: number | undefined
+  #strandedIn = -1
   #hasToldOfWaiting = false
 
   constructor(options: PromotionsOptions) {
