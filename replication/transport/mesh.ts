@@ -276,7 +276,7 @@ export class Mesh {
     onFrames(socket, reader, (value) => {
       if (from !== undefined) {
         if (this.#peers.get(from)?.isOtherThan(instance) === true) return void socket.destroy()
-        if ('isAlive' in (value as object)) return
+        if (this.#options.overtakes !== undefined && 'isAlive' in (value as object)) return
         const heard = this.#heard.get(from)
         if (heard?.socket === socket) heard.at = performance.now()
         received(value, from)

@@ -36,10 +36,10 @@ test.each([undefined, '127.0.0.1'])('messages arrive at a node that listens on %
   const port = await one.mesh.listen({ host, port: 0 })
   two.mesh.setPeers(new Map([[ONE, { host, port }]]))
   await until(() => {
-    two.mesh.send(ONE, { text: 'a', bytes: Buffer.from('b') })
+    two.mesh.send(ONE, { text: 'a', bytes: Buffer.from('b'), isAlive: true })
     return one.heard.length > 0
   })
-  expect(one.heard[0]).toEqual([TWO, { text: 'a', bytes: Buffer.from('b') }])
+  expect(one.heard[0]).toEqual([TWO, { text: 'a', bytes: Buffer.from('b'), isAlive: true }])
   expect(one.mesh.silence(TWO)).toBeLessThan(5000)
 })
 
