@@ -159,6 +159,41 @@ test.runIf(canMount)(
 )
 
 test.runIf(canMount)(
+  'a span gives its room back while another family has more to merge than there is room for',
+  async () => {
+    const path = join(folder, 'crowded')
+    const engine = openRocksEngine({ path })
+    const writeLog = async (entries: number): Promise<void> => {
+      for (let n = 0; n < entries; n++) {
+        const batch = engine.createBatch()
+        batch.putRaw('raft', key(`entry ${n}`), value)
+        await engine.write(batch, 'synced')
+      }
+    }
+    const kept = engine.createBatch()
+    for (let n = 0; n < 30; n++) kept.put(key(`stays ${n}`), timestamp(1), value)
+    await engine.write(kept, 'synced')
+    for (let n = 0; n < 120; n++) await write(engine, n)
+    await engine.flush()
+    for (const entries of [120, 2, 2]) {
+      await writeLog(entries)
+      await engine.flush()
+    }
+    // Its fourth file, which `discard` flushes, has the family merged.
+    await writeLog(2)
+    fillDisk(2 << 20)
+
+    await engine.discard(key('row'), key('rox'))
+    const left = engine.approximateBytes(key('row'), key('rox'))
+    await engine.close()
+    rmSync(path, { recursive: true })
+    rmSync(filler)
+    expect(left).toBeLessThan(1 << 20)
+  },
+  300_000,
+)
+
+test.runIf(canMount)(
   'after kill -9 a store opens on a full disk, and writes as soon as there are a few megabytes',
   async () => {
     const path = join(folder, 'killed')

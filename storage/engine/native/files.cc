@@ -51,6 +51,11 @@ bool HasNoLinks(int error) {
   return error == EXDEV || error == EPERM || error == EOPNOTSUPP || error == ENOSYS || error == EMLINK;
 }
 
+bool Files::State::MakesRoom() const {
+  const std::thread::id only = only_maker;
+  return makes_room && (only == std::thread::id() || only == std::this_thread::get_id());
+}
+
 void Files::State::CompactionFailed() {
   std::lock_guard<std::mutex> lock(compactions);
   compactions_wait = true;
@@ -161,7 +166,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
 
   // At its place in the file: what a write left that found no room is written over.
   IOStatus Put(const Slice& data, const IOOptions& options, IODebugContext* debug) {
-    const bool makes_room = is_compaction_ && state_->makes_room;
+    const bool makes_room = is_compaction_ && state_->MakesRoom();
     if (is_compaction_ && !makes_room && !state_->CompactionMayWrite(name_)) return NoRoom(name_);
     for (;;) {
       IOStatus status = Passing(file_->PositionedAppend(data, size_, options, debug));

@@ -20,6 +20,7 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 
 #include "reserve.h"
 
@@ -57,8 +58,10 @@ class Files final : public rocksdb::FileSystemWrapper {
   // Whether an fsync failed: then nobody knows what is on disk, and nothing is ever written again.
   bool SyncFailed() const { return state_->sync_failed.load(); }
   Reserve* reserve() { return &state_->reserve; }
-  // What is merged from now on makes room: it does not wait, and may take so many bytes from the reserve.
-  void BeginMakingRoom(uint64_t reserve_bytes) {
+  // What is merged from now on makes room: it does not wait, and may take so many bytes from the reserve. `alone`: only what
+  // this thread merges, or another family's compaction would use up the little that there is.
+  void BeginMakingRoom(uint64_t reserve_bytes, bool alone) {
+    state_->only_maker = alone ? std::this_thread::get_id() : std::thread::id();
     state_->lent = reserve_bytes;
     state_->makes_room = true;
   }
@@ -81,8 +84,10 @@ class Files final : public rocksdb::FileSystemWrapper {
     std::atomic<bool> will_sync{false};  // the group that is being written
     std::atomic<bool> log_failed{false}, sync_failed{false}, compactions_wait{false}, makes_room{false};
     std::atomic<uint64_t> lent{0};  // of the reserve, to what makes room
+    std::atomic<std::thread::id> only_maker{std::thread::id()};
     Reserve reserve;
 
+    bool MakesRoom() const;
     void CompactionFailed();
     bool CompactionMayWrite(const std::string& name);
     bool Lend(uint64_t bytes);

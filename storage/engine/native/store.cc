@@ -39,6 +39,7 @@ namespace {
 constexpr size_t kSmallWriteBuffer = size_t{8} << 20;  // for the families with few and small entries
 constexpr uint64_t kLogBytesMax = uint64_t{256} << 20; // write-ahead log kept before the oldest memtable is flushed
 constexpr uint64_t kReserve = uint64_t{8} << 20;       // held beside what is in memory; writes end when half of it is gone
+constexpr int kFailedCompactionWaits = 250;            // of 10 ms
 constexpr uint64_t kReserveToGoOn = kReserve / 8 * 5;
 constexpr uint64_t kReserveToMakeRoom = kReserve / 8;  // of which only what makes room may take the rest
 constexpr std::chrono::seconds kOldLogWait{2};         // another thread removes the log of what was flushed
@@ -745,7 +746,7 @@ Status Store::WriteAnew(Garbage* garbage, double share, bool* is_done) {
     reading.background_purge_on_iterator_cleanup = true;
     const bool needs_room = is_tight || garbage->is_all;
     const std::unique_ptr<rocksdb::Iterator> last(needs_room ? nullptr : db_->NewIterator(reading, families_[kData]));
-    files_->BeginMakingRoom(kReserve / 2);
+    files_->BeginMakingRoom(kReserve / 2, is_tight);
     is_merging_ = true;
     status = db_->CompactFiles(options, families_[kData], files, db_->NumberLevels(families_[kData]) - 1);
     is_merging_ = false;
@@ -814,6 +815,13 @@ Status Store::CutOut(Garbage* garbage) {
   return Status::OK();
 }
 
+// Whether one has found no room. RocksDB sleeps for a second before it deletes what that one has written.
+bool Store::AwaitFailedCompactions() {
+  if (!files_->CompactionsWait() && FreeBytes() >= kReserve) return false;
+  for (int i = 0; i < kFailedCompactionWaits && !must_end_; i++) std::this_thread::sleep_for(std::chrono::milliseconds(10));
+  return !must_end_;
+}
+
 Status Store::Discard(const std::string& from, const std::string& to) {
   Rewriting rewriting(this);
   std::string first, last;
@@ -827,6 +835,8 @@ Status Store::Discard(const std::string& from, const std::string& to) {
     Garbage garbage{from, to, kNewest, true};
     bool is_done = false;
     if (status.ok() && IsWorthWriting(from, to, 0)) status = WriteAnew(&garbage, 0, &is_done);
+    // The flush may have started a compaction that filled the disk. Once it has failed, no other one writes.
+    if (status.ok() && !is_done && AwaitFailedCompactions()) status = WriteAnew(&garbage, 0, &is_done);
     if (status.ok() && !is_done) status = CutOut(&garbage);
   }
   LetOldFilesGo();

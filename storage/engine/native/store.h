@@ -115,6 +115,7 @@ class Store {
   Status FindEdges(Garbage* garbage);
   Status WriteAnew(Garbage* garbage, double share, bool* is_done);
   Status CutOut(Garbage* garbage);
+  bool AwaitFailedCompactions();
   void LetOldFilesGo();
 
   OpenOptions options_;
