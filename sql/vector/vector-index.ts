@@ -129,6 +129,8 @@ export interface VectorIndexStatus {
     readonly effort: number
     readonly recall: number
     readonly error: number
+    /** Of queries that were really asked, where those find less than stored vectors. */
+    readonly isAsked?: true
   }[]
   /** Milliseconds since the epoch of the last finished build, and how long it took. */
   readonly builtAt: number | undefined

@@ -175,6 +175,45 @@ describe('a calibration', () => {
     }
   })
 
+  test.each(['none', 'f16'])(
+    'learns from queries that are harder than stored vectors: %s',
+    { timeout: 400_000 },
+    async (quantization) => {
+      const chance = random(41)
+      const gauss = () => Math.sqrt(-2 * Math.log(chance())) * Math.cos(2 * Math.PI * chance())
+      const near = (centre: number[], spread: number) => centre.map((x) => x + spread * gauss())
+      const topic = () => near(Array(48).fill(0), 1)
+      const passages = Array.from({ length: 250 }, topic).flatMap((centre) =>
+        Array.from({ length: 20 }, () => near(centre, 0.4)),
+      )
+      const db = await openDatabaseOver()
+      try {
+        await db.run('create table q (id int primary key, v vector(48)); set enable_seqscan = off')
+        await db.run(`insert into q values ${passages.map((v, i) => `(${i}, '[${v}]')`)}`)
+        await db.run(`create index on q using hnsw (v vector_l2_ops) with (quantization = ${quantization})`)
+        const table = () => db.indexes()[0]!.status.calibration
+        await expect.poll(() => table().length, { timeout: 100_000 }).toBeGreaterThan(0)
+        const recall = async () => {
+          let found = 0
+          for (const query of Array.from({ length: 100 }, topic)) {
+            const distances = passages.map((v) => v.reduce((sum, x, i) => sum + (x - query[i]!) ** 2, 0))
+            const bound = Float64Array.from(distances).sort()[9]!
+            const rows = await db.rows(`select id from q order by v <-> '[${query}]' limit 10`)
+            found += rows.filter(([id]) => distances[Number(id)]! <= bound).length
+            await new Promise((resolve) => setTimeout(resolve, 5))
+          }
+          return found / 1000
+        }
+        await expect.poll(recall, { timeout: 250_000 }).toBeGreaterThan(0.93)
+        const [stored, asked] = table().filter(({ effort }) => effort === 10)
+        expect(asked!.isAsked).toBe(true)
+        expect(asked!.recall).toBeLessThan(stored!.recall - 0.1)
+      } finally {
+        await db.close()
+      }
+    },
+  )
+
   test('tells what it measured, with its error', async () => {
     const chance = random(8)
     const graph = await graphOf(

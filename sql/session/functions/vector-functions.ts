@@ -15,7 +15,10 @@ const SHOWN_DEPTH = 10
 
 /** The recall of the least effort from the default on that was measured. */
 const recallOf = ({ calibration }: VectorIndexStatus): number | null => {
-  const rows = calibration.filter(({ share, depth }) => share === 1 && depth === SHOWN_DEPTH)
+  const asked = calibration.filter(({ isAsked }) => isAsked)
+  const rows = (asked.length > 0 ? asked : calibration).filter(
+    ({ share, depth }) => share === 1 && depth === SHOWN_DEPTH,
+  )
   return (rows.find(({ effort }) => effort >= SHOWN_EFFORT) ?? rows.at(-1))?.recall ?? null
 }
 

@@ -9,7 +9,7 @@
 import type { GraphHits, GraphSearch, Slot } from '../graph/graph.ts'
 import type { IndexGraph } from '../index-graph.ts'
 import { turn } from '../slices.ts'
-import { graphJudge, type Judge } from './judge.ts'
+import { graphJudge, type Judge, type Question } from './judge.ts'
 
 export interface CalibrationRow {
   /** Of all entries that a search may return, 0 to 1. */
@@ -20,16 +20,18 @@ export interface CalibrationRow {
   readonly recall: number
   /** The standard error of `recall`. */
   readonly error: number
+  /** Of queries that were really asked (audit.ts), not of stored vectors. */
+  readonly isAsked?: true
 }
 
 /** Recall is measured of the 10 nearest, and of the 100 nearest: what lies further down takes more effort, how much depends on the data. */
-const DEPTHS = [10, 100] as const
+export const DEPTHS = [10, 100] as const
 const [NEAR, DEEP] = DEPTHS
 /** Within these bounds one query for so many slots, as long as exact answers take no more elements (queries times rows times dimensions). */
 const QUERIES = { min: 160, max: 400 }
 const EXACT_ELEMENTS = 12e9
 const SLOTS_A_QUERY = 16
-const EFFORTS = [10, 20, 40, 80, 160, 320, 640, 1280]
+export const EFFORTS = [10, 20, 40, 80, 160, 320, 640, 1280]
 const SHARES = [1, 0.1, 0.01]
 /** A recall that more effort need not better. */
 const ENOUGH = 0.998
@@ -76,9 +78,10 @@ export class Calibration {
   #table: readonly CalibrationRow[] = []
   /** By descending share. */
   #curves = curvesOf(ASSUMED)
+  #askedCurves: Curves | undefined
   #running: Promise<void> | undefined
   /** How often it was asked to run. */
-  #asked = 0
+  #runs = 0
   /** Those that the table is of. */
   slots = 0
 
@@ -88,23 +91,33 @@ export class Calibration {
 
   restore(table: readonly CalibrationRow[]): void {
     this.#table = table
-    this.#curves = curvesOf(table.length > 0 ? table : ASSUMED)
+    this.#curves = curvesOf(table.length > 0 ? table.filter((row) => !isAsked(row)) : ASSUMED)
+    this.#askedCurves = curvesOf(table.filter(isAsked))[0]
   }
 
-  /** Measures the linked part of a graph; gives way between queries. `judging`: what is truly near, where the graph does not know. */
-  async run(graph: IndexGraph, linked: number, isOver: () => boolean, judging?: () => Judge): Promise<void> {
-    if (linked < SLOTS_MIN) return
+  /** Whether real queries find less than stored vectors. */
+  get isAskedHarder(): boolean {
+    return this.#askedCurves !== undefined
+  }
+
+  takeAsked(rows: readonly CalibrationRow[]): void {
+    if (rows.length > 0 || this.isAskedHarder) this.restore([...this.#table.filter((row) => !isAsked(row)), ...rows])
+  }
+
+  /** Measures the linked part of a graph; gives way between queries. `judging`: what is truly near, where the graph does not know. False: it has not. */
+  async run(graph: IndexGraph, linked: number, isOver: () => boolean, judging?: () => Judge): Promise<boolean> {
+    if (linked < SLOTS_MIN) return false
     // The graph may have grown or been replaced during a run: the last of those who asked meanwhile comes next.
-    const number = ++this.#asked
+    const number = ++this.#runs
     if (this.#running !== undefined) await this.#running
-    if (number !== this.#asked) return
+    if (number !== this.#runs) return false
     let ended = (): void => {}
     this.#running = new Promise((resolve) => (ended = resolve))
     let judge: Judge | undefined
     try {
       // A commit that is being followed is to be seen.
       await turn()
-      if (isOver()) return
+      if (isOver()) return false
       judge = judging?.() ?? graphJudge(graph, linked, isOver)
       const table: CalibrationRow[] = []
       for (const [i, share] of SHARES.entries()) {
@@ -112,11 +125,12 @@ export class Calibration {
         const most = linked * (SHARES[i - 1] ?? Infinity)
         if (linked * share < NEAR * 4 || most * Math.max(1, graph.spec.dimensions) <= GATHER_ELEMENTS) break
         const rows = await measureShare(graph, judge, linked, share, isOver)
-        if (rows === undefined) return
+        if (rows === undefined) return false
         table.push(...rows)
       }
-      this.restore(table)
+      this.restore(table.length === 0 ? table : [...table, ...this.#table.filter(isAsked)])
       this.slots = linked
+      return true
     } finally {
       judge?.close()
       this.#running = undefined
@@ -129,11 +143,20 @@ export class Calibration {
     if (recall >= 1) return Math.max(limit, slots)
     // Rows of the share next below what is asked: rarer rows are harder to find.
     const curves = this.#curves.find((each) => each.share <= share) ?? this.#curves.at(-1)!
-    const near = effortOn(curves.near, recall)
-    const deep = near === undefined || limit <= NEAR ? near : furtherDown(curves, near, recall, limit)
     // Too far from it to be guessed: the graph falls into parts.
-    return Math.max(limit, Math.ceil(deep ?? slots))
+    const stored = effortBy(curves, recall, limit) ?? slots
+    // Somebody's odd queries do not make scans of everybody's.
+    const most = EFFORTS.at(-1)! + ROOM * Math.max(0, limit - NEAR)
+    const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? most, most)
+    return Math.ceil(Math.max(limit, stored, asked ?? 0))
   }
+}
+
+const isAsked = (row: CalibrationRow): boolean => row.isAsked === true
+
+function effortBy(curves: Curves, recall: number, limit: number): number | undefined {
+  const near = effortOn(curves.near, recall)
+  return near === undefined || limit <= NEAR ? near : furtherDown(curves, near, recall, limit)
 }
 
 /** For more rows than NEAR: a power of their number up to DEEP; behind it between that and a straight line. */
@@ -172,10 +195,40 @@ function effortOn(rows: readonly CalibrationRow[], recall: number): number | und
 
 const sureOf = ({ recall, error }: CalibrationRow): number => recall - BETWEEN * (1 - recall) - ERRORS * error
 
+/** For each depth: how many there are to be found, and the distance of the last of them. */
+type Wanted = readonly { readonly count: number; readonly bound: number }[]
+
+export const wantedOf = (nearest: Float64Array, depths: readonly number[]): Wanted =>
+  depths.map((depth) => {
+    const count = Math.min(depth, nearest.length)
+    return { count, bound: nearest[count - 1]! }
+  })
+
+/** Of a search's first answer, by depth. */
+export async function recallsOf(
+  search: GraphSearch,
+  judge: Judge,
+  question: Question,
+  wanted: Wanted,
+): Promise<readonly number[]> {
+  const distances = await judge.measured(question, await first(search))
+  return wanted.map(({ count, bound }) => {
+    // What is as near as the last of them is as good.
+    let good = 0
+    while (good < count && good < distances.length && distances[good]! <= bound) good++
+    return good / count
+  })
+}
+
+export function meanOf(recalls: readonly number[]): Pick<CalibrationRow, 'recall' | 'error'> {
+  const recall = recalls.reduce((sum, each) => sum + each, 0) / recalls.length
+  const squares = recalls.reduce((sum, each) => sum + (each - recall) ** 2, 0)
+  return { recall, error: Math.sqrt(squares) / recalls.length }
+}
+
 interface Asked {
   readonly slot: number
-  /** For each depth: how many there are to be found, and the distance of the last of them. */
-  readonly wanted: readonly { readonly count: number; readonly bound: number }[]
+  readonly wanted: Wanted
 }
 
 async function measureShare(
@@ -205,10 +258,7 @@ async function measureShare(
     for (const [at, slot] of slots.entries()) {
       const hits = nearest[at]!
       const others = hits.distances.filter((_, j) => hits.slots[j] !== slot)
-      const wanted = depths.map((depth) => {
-        const count = Math.min(depth, others.length)
-        return { count, bound: others[count - 1]! }
-      })
+      const wanted = wantedOf(others, depths)
       if (others.length > 0) (isTwice(graph, slot, hits) ? twins : asked).push({ slot, wanted })
     }
   }
@@ -216,26 +266,14 @@ async function measureShare(
   if (asked.length === 0) return []
   const rows: CalibrationRow[] = []
   for (const effort of EFFORTS) {
-    const sums = depths.map(() => ({ found: 0, squares: 0 }))
+    const found: (readonly number[])[] = []
     for (const { slot, wanted } of asked) {
       const query = Uint8Array.from(graph.vector(slot))
-      const hits = await first(graph.search(query, { ...options, effort, without: slot }))
-      const distances = await judge.measured(slot, hits)
-      for (const [i, { count, bound }] of wanted.entries()) {
-        // What is as near as the last of them is as good.
-        let good = 0
-        while (good < count && good < distances.length && distances[good]! <= bound) good++
-        sums[i]!.found += good / count
-        sums[i]!.squares += (good / count) ** 2
-      }
+      found.push(await recallsOf(graph.search(query, { ...options, effort, without: slot }), judge, slot, wanted))
       await turn()
       if (isOver()) return undefined
     }
-    const measured = sums.map(({ found, squares }, i): CalibrationRow => {
-      const recall = found / asked.length
-      const error = Math.sqrt(Math.max(0, squares / asked.length - recall * recall) / asked.length)
-      return { share, depth: depths[i]!, effort, recall, error }
-    })
+    const measured = depths.map((depth, i) => ({ share, depth, effort, ...meanOf(found.map((each) => each[i]!)) }))
     rows.push(...measured.filter(({ depth }) => effort * 2 > depth))
     if (measured.every(({ recall }) => recall >= ENOUGH)) break
   }

@@ -1,5 +1,5 @@
 /**
- * What is truly near a stored vector: what a calibration compares a graph's answers with. A graph that holds the column's own
+ * What is truly near a vector: what a calibration compares a graph's answers with. A graph that holds the column's own
  * elements says so itself. Where it holds smaller ones (quantization), the entries in the store are read and measured, as
  * searches do with what such a graph proposes.
  */
@@ -18,28 +18,32 @@ import { pageRows, Slices, turn } from '../slices.ts'
 import type { VectorIndexSpec, VectorMetric } from '../vector-index.ts'
 import type { Slots } from './slots.ts'
 
+/** A stored vector, or any in the column's elements. */
+export type Question = Slot | Uint8Array
+
 export interface Judge {
   /**
-   * For each of the slots the `limit` nearest linked ones, itself among them, of those whose bits are set in `allow`;
+   * For each the `limit` nearest linked slots, its own among them, of those whose bits are set in `allow`;
    * ascending. undefined: the calibration is over.
    */
   nearest(
-    slots: readonly Slot[],
+    asked: readonly Question[],
     limit: number,
     allow: Uint8Array | undefined,
   ): Promise<readonly GraphHits[] | undefined>
-  /** Distances of what a walk has found for a slot's vector, measured likewise, ascending. */
-  measured(slot: Slot, hits: GraphHits): ArrayLike<number> | Promise<ArrayLike<number>>
+  /** Distances of what a walk has found for it, measured likewise, ascending. */
+  measured(question: Question, hits: GraphHits): ArrayLike<number> | Promise<ArrayLike<number>>
   close(): void
 }
 
 /** By the graph itself. */
 export function graphJudge(graph: IndexGraph, linked: Slot, isOver: () => boolean): Judge {
   return {
-    async nearest(slots, limit, allow) {
+    async nearest(asked, limit, allow) {
       const found: GraphHits[] = []
-      for (const slot of slots) {
-        found.push(await graph.exact(Uint8Array.from(graph.vector(slot)), { until: linked, limit, allow }))
+      for (const question of asked) {
+        const query = typeof question === 'number' ? Uint8Array.from(graph.vector(question)) : question
+        found.push(await graph.exact(query, { until: linked, limit, allow }))
         await turn()
         if (isOver()) return undefined
       }
@@ -91,12 +95,12 @@ export class EntriesJudge implements Judge {
   }
 
   async nearest(
-    asked: readonly Slot[],
+    asked: readonly Question[],
     limit: number,
     allow: Uint8Array | undefined,
   ): Promise<readonly GraphHits[] | undefined> {
     const slices = new Slices()
-    const queries = asked.map((slot) => this.#vectorOf(slot))
+    const queries = asked.map((question) => this.#vectorOf(question))
     const best = asked.map(() => new Best(limit))
     const scanner = this.#txn.scan(prefixSpan(this.#prefix))
     const named = new Uint32Array(this.#rows)
@@ -131,9 +135,9 @@ export class EntriesJudge implements Judge {
     return best.map((each) => each.hits())
   }
 
-  async measured(slot: Slot, { slots }: GraphHits): Promise<ArrayLike<number>> {
+  async measured(question: Question, { slots }: GraphHits): Promise<ArrayLike<number>> {
     const slices = new Slices()
-    const query = this.#vectorOf(slot)
+    const query = this.#vectorOf(question)
     const found: number[] = []
     if (query === undefined) return found
     for (let from = 0; from < slots.length; from += READ_ROWS) {
@@ -174,8 +178,9 @@ export class EntriesJudge implements Judge {
     return count
   }
 
-  #vectorOf(slot: Slot): Float32Array | undefined {
-    return this.#read([this.#slots.keys.key(slot)]) === 0 ? undefined : this.#packed.slice(0, this.#spec.dimensions)
+  #vectorOf(question: Question): Float32Array | undefined {
+    if (typeof question !== 'number') return this.#floats(question)
+    return this.#read([this.#slots.keys.key(question)]) === 0 ? undefined : this.#packed.slice(0, this.#spec.dimensions)
   }
 
   #floats(bytes: Uint8Array): Float32Array {

@@ -36,11 +36,12 @@ import type {
   VectorIndexStatus,
   VectorSearch,
 } from '../vector-index.ts'
+import { Audit } from './audit.ts'
 import { Backlog } from './backlog.ts'
 import { Calibration } from './calibration.ts'
 import { type CheckpointFile, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 import { type GraphElements, graphElements } from './elements.ts'
-import { EntriesJudge } from './judge.ts'
+import { EntriesJudge, graphJudge, type Judge } from './judge.ts'
 import { Linker } from './linker.ts'
 import { type Candidate, LiveSearch, ownEntries, type SearchSource } from './live-search.ts'
 import { EntryLoader } from './load.ts'
@@ -87,6 +88,7 @@ export class LiveIndex implements VectorIndex {
   readonly #options: LiveOptions
   readonly #elements: GraphElements
   readonly #calibration = new Calibration()
+  readonly #audit = new Audit()
   readonly #progress = new BuildProgress()
   readonly #backlog: Backlog
   readonly #linker: Linker
@@ -561,6 +563,8 @@ export class LiveIndex implements VectorIndex {
     if (!this.isReadyFor(txn)) return new EntriesSearch(this.spec, txn, query, options)
     const own = ownEntries(txn, this.prefix, this.spec)
     const { allow } = options
+    const isWalked = options.all !== true && this.#calibration.table.length > 0
+    if ((isWalked || this.#calibration.isAskedHarder) && this.#audit.isDue) void this.#askAgain(query)
     // The graph and keys of now, also when the index is built anew meanwhile.
     const slots = this.#slots
     const { graph, keys, linked } = slots
@@ -658,23 +662,57 @@ export class LiveIndex implements VectorIndex {
   #measure(isWorthCheckpoint = true): Promise<void> {
     const slots = this.#slots
     this.#measuredSlots = slots.linked
-    const before = this.#calibration.table
-    const isOver = (): boolean => this.#closed() || this.#slots !== slots
-    const { kv } = this.#options
-    const judging = this.isQuantized ? () => new EntriesJudge(kv, this.spec, this.prefix, slots, isOver) : undefined
+    const isOver = (): boolean => this.#isGone(slots)
     return this.#calibration
-      .run(slots.graph, slots.linked, isOver, judging)
-      .then(() => {
-        if (this.#calibration.table === before) return
+      .run(slots.graph, slots.linked, isOver, this.#judging(slots))
+      .then((isMeasured) => {
+        if (!isMeasured) return
         this.#isUnsaved = true
         this.#isMeasured ||= isWorthCheckpoint
         if (this.#linker.work === undefined) this.#wantCheckpoint()
       })
-      .catch((error: unknown) => {
-        // The threads of the graphs end with the server.
-        if (this.#closed()) return
-        this.#options.warn(`index "${this.spec.name}" could not be calibrated`, { err: error })
-      })
+      .catch((error: unknown) => this.#notMeasured(error))
+  }
+
+  async #askAgain(query: Value): Promise<void> {
+    const slots = this.#slots
+    const release = slots.use()
+    try {
+      const packed = Uint8Array.from(packVector(query, this.spec.element))
+      const asked = { packed, walked: this.isQuantized ? this.#packQuery(query) : packed }
+      const state = {
+        graph: slots.graph,
+        linked: slots.linked,
+        edition: this.#measuredSlots,
+        judging: this.#judging(slots),
+        isOver: () => this.#isGone(slots),
+      }
+      if (!(await this.#audit.add(asked, state))) return
+      const wasHarder = this.#calibration.isAskedHarder
+      const rows = this.#audit.rowsBeside(this.#calibration.table)
+      if (rows !== undefined) this.#calibration.takeAsked(rows)
+      this.#isUnsaved ||= wasHarder !== this.#calibration.isAskedHarder
+    } catch (error) {
+      this.#notMeasured(error)
+    } finally {
+      release()
+    }
+  }
+
+  #isGone(slots: Slots): boolean {
+    return this.#closed() || this.#slots !== slots
+  }
+
+  #judging(slots: Slots): () => Judge {
+    const { graph, linked } = slots
+    const isOver = (): boolean => this.#isGone(slots)
+    if (!this.isQuantized) return () => graphJudge(graph, linked, isOver)
+    return () => new EntriesJudge(this.#options.kv, this.spec, this.prefix, slots, isOver)
+  }
+
+  #notMeasured(error: unknown): void {
+    // The threads of the graphs end with the server.
+    if (!this.#closed()) this.#options.warn(`index "${this.spec.name}" could not be calibrated`, { err: error })
   }
 
   effortFor(recall: number, limit: number, share: number): number {
