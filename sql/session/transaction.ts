@@ -16,7 +16,7 @@ import { type SqlError, sqlError } from '../types/error.ts'
 import { LastingEffects } from './lasting.ts'
 import type { SessionSettings } from './settings/settings.ts'
 import { losingRows, toSqlError } from './sqlstate-of.ts'
-import { CatalogAtSnapshot, type YoungIndexes } from './young-indexes.ts'
+import { CatalogAtSnapshot, movedSince, type YoungIndexes } from './young-indexes.ts'
 
 export type BlockState = 'idle' | 'implicit' | 'block' | 'failed'
 
@@ -165,6 +165,7 @@ export class Transaction {
   readonly refuseMoved = (catalog: Catalog, table: Oid): void => {
     const { kv, young } = this.#host
     if (this.moved !== undefined && this.readsAsCaller) this.#refuseOwnMove(catalog.relation(table))
+    if (this.#overtaken !== undefined) this.#refuseOvertaken(catalog.relation(table))
     const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
     if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot)
   }
@@ -172,6 +173,17 @@ export class Transaction {
   moved: Map<number, number> | undefined
   noteMoved(storageId: number): void {
     ;(this.moved ??= new Map()).set(storageId, this.ensure().written)
+  }
+  /** Storage to which it has moved rows that its snapshot did not show, with that snapshot. They would pass for its own. */
+  #overtaken: Map<number, number> | undefined
+  noteReordered(before: RelationRow, after: RelationRow): void {
+    if (this.isolation === 'read-committed') return
+    const txn = this.ensure()
+    if (this.#overtaken?.has(before.storageId) === true || txn.isSpanChanged(rowSpan(this.#host.databaseOid, before)))
+      (this.#overtaken ??= new Map()).set(after.storageId, txn.snapshot)
+  }
+  #refuseOvertaken(table: RelationRow | undefined): void {
+    if (table !== undefined && this.#overtaken!.get(table.storageId) === this.ensure().snapshot) throw movedSince(table)
   }
   #refuseOwnMove(table: RelationRow | undefined): void {
     if (table === undefined || (this.moved!.get(table.storageId) ?? 0) <= (this.txn?.hiddenFrom ?? Infinity)) return
@@ -376,7 +388,7 @@ export class Transaction {
   #finish(committed: boolean, hasWritten = false): void {
     const editor = this.#editor
     this.txn = this.committing = undefined
-    this.#editor = this.kept = this.moved = undefined
+    this.#editor = this.kept = this.moved = this.#overtaken = undefined
     if (editor !== undefined) this.#atSnapshot.forget()
     this.#missedAt = undefined
     if (this.#levels.length > 0) this.#levels = []

@@ -13,7 +13,13 @@ import type { Timestamp } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
 import type { CatalogView, Unseen } from '../catalog/store/view.ts'
-import { sqlError } from '../types/error.ts'
+import { type SqlError, sqlError } from '../types/error.ts'
+
+export const movedSince = ({ name }: RelationRow): SqlError =>
+  sqlError('40001', `could not serialize access due to concurrent rewrite of "${name}"`, {
+    detail: 'Its rows were written anew after the snapshot was taken.',
+    hint: 'The transaction might succeed if retried.',
+  })
 
 export class YoungIndexes {
   /** The commit that brought each. */
@@ -39,11 +45,7 @@ export class YoungIndexes {
   }
 
   refuseMoved(table: RelationRow, snapshot: Timestamp): void {
-    if ((this.#moved.get(table.storageId) ?? 0) <= snapshot) return
-    throw sqlError('40001', `could not serialize access due to concurrent rewrite of "${table.name}"`, {
-      detail: 'Its rows were written anew after the snapshot was taken.',
-      hint: 'The transaction might succeed if retried.',
-    })
+    if ((this.#moved.get(table.storageId) ?? 0) > snapshot) throw movedSince(table)
   }
 
   /** What came after a snapshot; undefined: nothing. */

@@ -368,3 +368,31 @@ test('lock_timeout does not count the wait for a writer of another table', async
   await db.ask('commit', 'writer')
   expect(await building).toBe('CREATE INDEX')
 })
+
+test.each(['truncate t', 'alter table t alter v type int8', 'alter table t drop constraint t_pkey'])(
+  'SERIALIZABLE remembers what was read before: %s',
+  async (change) => {
+    await db.ask('create table u (i int)')
+    await db.ask(`${SERIAL}; select * from u`, 'other')
+    await db.ask(`${SERIAL}; select * from t where id = 1; insert into u values (1); commit`)
+    expect(await db.ask(change)).toMatch(/^\w+ TABLE$/)
+    expect(await db.ask('insert into t values (1, 1); commit', 'other')).toContain('40001')
+  },
+)
+
+test.each([
+  ['update u set n = 101', '40001'],
+  ['alter table u drop constraint u_pkey; update u set n = 101 where id = 1', '40001'],
+  [
+    'create index on u (n); alter table u add check (n > 0), add foreign key (id) references u, alter n set not null',
+    'COMMIT',
+  ],
+])("a new primary key does not make another's update a transaction's own: %s", async (next, end) => {
+  await db.ask('create table u (id int, n int); insert into u values (1, 100)')
+  await db.ask('begin isolation level repeatable read; table u', 'other')
+  await db.ask('update u set n = n + 50')
+  expect(await db.ask('alter table u add primary key (id)', 'other')).toBe('ALTER TABLE')
+  expect(await db.ask(`${next}; commit`, 'other')).toContain(end)
+  await db.ask('rollback', 'other')
+  expect(await db.ask('select n from u')).toBe('150\nSELECT 1')
+})

@@ -120,8 +120,10 @@ export async function rewriteTable(
 }
 
 /** The same for what leaves rows where they are in PostgreSQL, so that programs expect older snapshots to see them. */
-export async function reorderTable(...[ddl, ...rest]: Parameters<typeof rewriteTable>): Promise<void> {
-  refuseOlderReaders(ddl, await rewriteTable(ddl, ...rest))
+export async function reorderTable(...[ddl, before, ...rest]: Parameters<typeof rewriteTable>): Promise<void> {
+  const after = await rewriteTable(ddl, before, ...rest)
+  refuseOlderReaders(ddl, after)
+  ddl.session.transaction.noteReordered(before, after)
 }
 
 /** See session/young-indexes.ts. */
@@ -161,13 +163,14 @@ export function removeStorage(ddl: Ddl, row: RelationRow): void {
   scheduleRemoval(ddl.session.kv, ddl.session.transaction.ensure(), ddl.editor.databaseOid, row)
 }
 
-/** SERIALIZABLE: later writers no longer meet an index's readers in its entries, so they have to in the table's rows, if those stay. */
+/** SERIALIZABLE: later writers no longer meet the readers of that storage, so they have to where the table's rows are then. */
 function transferReads({ editor: { databaseOid }, session }: Ddl, row: RelationRow): void {
-  const committedTable = () => row.index && session.server.catalogs.catalog(databaseOid).relation(row.index.table)
-  const table = committedTable()
-  if (table === undefined) return
+  const committedTable = () => session.server.catalogs.catalog(databaseOid).relation(row.index?.table ?? row.oid)
+  if (row.kind === 'S' || committedTable() === undefined) return
   session.hooks.ended.push((committed) => {
-    if (committed && committedTable()?.storageId === table.storageId)
+    const table = committed ? committedTable() : undefined
+    // A savepoint may have taken the change back.
+    if (table !== undefined && table.storageId !== row.storageId)
       session.kv.transferReads(relationSpan(databaseOid, row), rowSpan(databaseOid, table))
   })
 }
