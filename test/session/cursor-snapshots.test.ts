@@ -84,3 +84,8 @@ describe('a long sorted query', () => {
     expect((await db.ask('fetch all c')).match(/old|new/g)).toEqual(Array(4999).fill('old'))
   })
 })
+
+test('a FETCH that fails sends no row before its error', async () => {
+  await db.ask('begin; declare c cursor for select 100 / (a - 150) from t; fetch 100 c')
+  expect(await db.ask('fetch 100 c')).toMatch(/^[^\n]*22012/)
+})

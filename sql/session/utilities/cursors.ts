@@ -378,19 +378,42 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
   }
   if (portal.cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
   const isMove = node.ismove === true
-  if (!isMove && call.simple) call.sink.fields(portal.fields ?? ([] as Field[]), portal.cursor.binary ? [1] : [])
-  const reader = new Reader(session, portal, portal.cursor, call.sink, isMove)
+  const formats: readonly Format[] = portal.cursor.binary ? [1] : []
+  const { sink, release } = holdingBack(call.sink, () => {
+    if (!isMove && call.simple) call.sink.fields(portal.fields ?? ([] as Field[]), formats)
+  })
+  const reader = new Reader(session, portal, portal.cursor, sink, isMove)
   const asked = Number(node.howMany ?? 0)
   try {
     const moved = await reader.go(
       node.direction ?? 'FETCH_FORWARD',
       Math.abs(asked) > 9e15 ? Math.sign(asked) * ALL : asked,
     )
+    release()
     return `${isMove ? 'MOVE' : 'FETCH'} ${moved}`
   } catch (error) {
     portal.cursor.failed = true
     throw error
   }
+}
+
+const HELD_PIECES = 4
+
+/** In PostgreSQL a FETCH that fails has sent nothing, and psqlodbc relies on it. Only a long one sends before its end here. */
+function holdingBack(to: Sink, describe: () => void): { readonly sink: Sink; readonly release: () => void } {
+  let held: Row[] | undefined = []
+  let pieces = 0
+  const release = (): void => {
+    if (held === undefined) return
+    describe()
+    for (const row of held) to.row(row)
+    held = undefined
+  }
+  const flow = (): Promise<void> | undefined => {
+    if (++pieces === HELD_PIECES) release()
+    return to.flow()
+  }
+  return { sink: rowSink(to, (row) => (held === undefined ? to.row(row) : held.push(row)), flow), release }
 }
 
 /** FETCH NEXT, where the plan has made that row already, or its last. 'more': it has to run, which may have to wait. */
