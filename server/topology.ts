@@ -211,6 +211,7 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
     setting: (name) => new SessionSettings(configuration).get(name),
     takeCopiedSettings: () => configuration.takeCopied(),
     clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),
+    diskTimeoutMs: () => new SessionSettings(configuration).number('alopex.disk_timeout'),
     aloneTimeoutMs: () => new SessionSettings(configuration).number('alopex.alone_timeout'),
     replicaReadMs: () => new SessionSettings(configuration).number('alopex.max_replica_read'),
     syncTimeoutMs: () => new SessionSettings(configuration).number('alopex.sync_timeout'),

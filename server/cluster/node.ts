@@ -70,6 +70,7 @@ import type { Switchboard } from './shapes/switchboard.ts'
 import { lostChanges } from './store/lost.ts'
 import { Recovery } from './store/recovery.ts'
 import { Room } from './store/room.ts'
+import { DiskStalled } from './store/stall.ts'
 import { beginBehind, foundLog, loadRangeGroups, machineOf, openStoredLog, syncStore } from './store/stored-log.ts'
 
 /** A replica that starts waits so long to have everything before it answers with what it has. */
@@ -490,6 +491,7 @@ export class Node implements Cluster {
       this.#membership.announce(this.#contact)
     this.#post.look()
     this.#room.look()
+    this.#recovery.look()
     this.#roster.look(LOOK_MS)
     this.#lines.endDead()
     this.#catchUpAhead()
@@ -636,6 +638,8 @@ export class Node implements Cluster {
   }
   callPrimary(caller: Caller): Promise<Line> {
     const { failure } = this.#recovery
+    if (failure instanceof DiskStalled)
+      return Promise.reject(sqlError('57P03', `this node takes no part in its cluster for now: ${failure.message}`))
     if (failure instanceof EngineError)
       return Promise.reject(toSqlError(new KvError({ kind: 'engine', reason: failure.reason }, failure.message)))
     return this.#lines.toPrimary(caller)

@@ -66,6 +66,7 @@ export interface NodeOptions {
   syncTimeoutMs(): number
   clusterTimeoutMs(): number
   aloneTimeoutMs(): number
+  diskTimeoutMs(): number
   replicaReadMs(): number
 }
 

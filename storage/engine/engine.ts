@@ -174,6 +174,8 @@ export interface Engine {
   approximateBytes(from: Key, to: Key): number
   /** Blocks that this thread has found in the cache, and those it has read. */
   blocks(): BlockCounts
+  /** While a write of this thread waits: a number that changes as long as the disk takes anything of the store. */
+  writingProgress?(): number | undefined
   /** Approximate number of keys in the store. */
   approximateKeys(): number
   flush(): Promise<void>

@@ -30,6 +30,7 @@ export function exchangeable(first: Engine): Exchangeable {
     checkpoint: (path) => inner.checkpoint(path),
     checkpointOwn: (path) => inner.checkpointOwn?.(path) ?? inner.checkpoint(path).then(() => undefined),
     approximateBytes: (from, to) => inner.approximateBytes(from, to),
+    writingProgress: () => inner.writingProgress?.(),
     blocks: () => inner.blocks(),
     approximateKeys: () => inner.approximateKeys(),
     flush: () => inner.flush(),

@@ -125,6 +125,7 @@ interface NativeEngine {
   rewrite(oldestReader: number, share: number): Promise<number>
   discard(): Promise<void>
   endRewriting(): void
+  writingProgress(): number
   resume(refusals: number): Promise<void>
   load(rows: Buffer, start: number, end: number, areEntries: boolean, atLow: number, atHigh: number): Promise<void>
   loadEnd(commit: boolean): Promise<void>
@@ -583,6 +584,10 @@ class Rocks implements RocksEngine {
   approximateKeys(): number {
     if (this.#closed) throw closed()
     return this.#native.approximateKeys()
+  }
+
+  writingProgress(): number | undefined {
+    return this.#closed || this.#waiting.length === 0 ? undefined : this.#native.writingProgress()
   }
 
   blocks(): BlockCounts {

@@ -117,8 +117,8 @@ export class Membership {
       const last = this.#movedOn.get(node)
       if (last === undefined || (isHeard && (match > last.match || this.#roster.group.lagBytes(node) === 0)))
         this.#movedOn.set(node, { match, at: now })
-      const wasInStep = agreement.inStep.includes(node)
-      return wasInStep ? now - this.#movedOn.get(node)!.at < timeoutMs : isHeard && this.#roster.hasCaughtUp(node)
+      const goesOn = now - this.#movedOn.get(node)!.at < timeoutMs
+      return goesOn && (agreement.inStep.includes(node) || (isHeard && this.#roster.hasCaughtUp(node)))
     })
     if (isDeepStrictEqual(inStep, agreement.inStep)) return
     const names = inStep.map((node) => this.#roster.nameOf(node)).join(', ') || 'none'

@@ -2,6 +2,7 @@
  * A node that cannot go on with the group that it has closes it, mends the store, and opens the group again:
  *
  *     its disk was full                         ─▶ waits for room, or until it is needed (room.ts)
+ *     its disk has stalled (stall.ts)           ─▶ waits until it writes again
  *     it lacks what nobody keeps any more       ─▶ takes a new copy, in a distributed cluster of range 1; a witness begins its log anew
  *     it has answered what the others have not  ─▶ sets its store aside, takes a new copy, tells what is lost (lost.ts)
  *     a person makes it the primary by force    ─▶ its log becomes the one that counts (promotion.ts)
@@ -27,6 +28,7 @@ import { copyAnew, isPrimary, isUnfinished } from './copy.ts'
 import { reportLost, unreported } from './lost.ts'
 import { ASIDE } from './pieces.ts'
 import type { Room } from './room.ts'
+import { DiskStalled, StallWatch } from './stall.ts'
 import { beginBehind, syncStore } from './stored-log.ts'
 
 const AFTER_TURNING_BACK =
@@ -54,12 +56,14 @@ export class Recovery {
   reported: Promise<void> = Promise.resolve()
   readonly #options: NodeOptions
   readonly #parts: RecoveryParts
+  readonly #stalls: StallWatch
   /** The latest that this node has heard of. A store of an earlier history must not lead or vote again. */
   #promotion = 0
 
   constructor(options: NodeOptions, parts: RecoveryParts) {
     this.#options = options
     this.#parts = parts
+    this.#stalls = new StallWatch(options, parts.state, parts.roster)
   }
 
   /** Where `work` fails the folder says what the node is, and a start goes on from there. */
@@ -72,12 +76,18 @@ export class Recovery {
 
   // ── A store that fails ─────────────────────────────────────────────────────────────────────────────────────────
 
-  /** The others go on without this node, which answers queries with what it has. Where it only lacked room, it comes back. */
+  look(): void {
+    const stalled = this.#stalls.look()
+    if (stalled !== undefined) this.failed(stalled)
+  }
+
+  /** The others go on without this node, which answers queries with what it has. Where it only lacked room or time, it comes back. */
   failed(error: Error): void {
     const { log } = this.#options
     const { roster, serving } = this.#parts
     if (error instanceof LogTurnedBack) this.#turnedBack(error.message, AFTER_TURNING_BACK)
-    const passing = error instanceof EngineError ? PASSING[error.reason] : undefined
+    const passing =
+      error instanceof EngineError ? PASSING[error.reason] : error instanceof DiskStalled ? error.message : undefined
     this.failure = error
     roster.stepAside()
     void serving.reopen()

@@ -56,6 +56,13 @@ export const CLUSTER_PARAMETERS: readonly SettingDefinition[] = [
     'Sets how long an asynchronous primary goes on when too few nodes are there to elect another one.',
     { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
   ),
+  ownParameter(
+    'alopex.disk_timeout',
+    'integer',
+    '15000',
+    'Sets how long a node waits for its disk before it leaves its work to the others.',
+    { unit: 'ms', min: 0, max: 2147483647, context: 'sighup' },
+  ),
   ownParameter(SHARDING.balance, 'bool', 'on', 'Lets a distributed cluster split, merge and move its ranges.', {
     context: 'sighup',
   }),

@@ -571,6 +571,12 @@ napi_value Discard(napi_env env, napi_callback_info info) {
   return RunTask(env, [=] { return store->Discard(from, to); });
 }
 
+napi_value WritingProgress(napi_env env, napi_callback_info info) {
+  napi_value progress;
+  napi_create_uint32(env, HandleOf(env, info)->store->WritingProgress(), &progress);
+  return progress;
+}
+
 napi_value EndRewriting(napi_env env, napi_callback_info info) {
   HandleOf(env, info)->store->EndRewriting();
   return nullptr;
@@ -714,7 +720,7 @@ constexpr Function kFunctions[] = {
     {"wake", WakeWriter}, {"checkpoint", Checkpoint}, {"flush", Flush},
     {"compact", Compact}, {"rewrite", Rewrite}, {"discard", Discard}, {"endRewriting", EndRewriting}, {"resume", Resume},
     {"load", LoadTask}, {"loadEnd", LoadEnd}, {"unload", Unload},
-    {"close", Close},
+    {"writingProgress", WritingProgress}, {"close", Close},
 };
 
 // open(path, cacheBytes, writeBufferBytes, noSync, onDone)

@@ -170,6 +170,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
     if (is_compaction_ && !makes_room && !state_->CompactionMayWrite(name_)) return NoRoom(name_);
     for (;;) {
       IOStatus status = Passing(file_->PositionedAppend(data, size_, options, debug));
+      state_->progress.fetch_add(1, std::memory_order_relaxed);
       if (status.ok()) size_ += data.size();
       if (!status.IsNoSpace()) return status;
       if (makes_room ? state_->Lend(data.size()) : takes_reserve_ && state_->reserve.Give(data.size())) continue;
@@ -180,6 +181,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
 
   IOStatus Synced(IOStatus status) {
     syncs_++;
+    state_->progress.fetch_add(1, std::memory_order_relaxed);
     if (status.ok()) return status;
     state_->sync_failed = true;
     return IOStatus::IOError(status.ToString());  // whatever the reason: it does not pass

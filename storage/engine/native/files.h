@@ -57,6 +57,8 @@ class Files final : public rocksdb::FileSystemWrapper {
   bool LogFailed() const { return state_->log_failed.load(); }
   // Whether an fsync failed: then nobody knows what is on disk, and nothing is ever written again.
   bool SyncFailed() const { return state_->sync_failed.load(); }
+  // Grows with each write and each sync that has ended, of any file.
+  uint32_t progress() const { return state_->progress.load(std::memory_order_relaxed); }
   Reserve* reserve() { return &state_->reserve; }
   // What is merged from now on makes room: it does not wait, and may take so many bytes from the reserve. `alone`: only what
   // this thread merges, or another family's compaction would use up the little that there is.
@@ -81,6 +83,7 @@ class Files final : public rocksdb::FileSystemWrapper {
  private:
   struct State {
     std::atomic<uint64_t> group{0};
+    std::atomic<uint32_t> progress{0};
     std::atomic<bool> will_sync{false};  // the group that is being written
     std::atomic<bool> log_failed{false}, sync_failed{false}, compactions_wait{false}, makes_room{false};
     std::atomic<uint64_t> lent{0};  // of the reserve, to what makes room

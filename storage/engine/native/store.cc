@@ -558,6 +558,8 @@ void Store::ReturnMemory() {
 #endif
 }
 
+uint32_t Store::WritingProgress() const { return files_->progress(); }
+
 Status Store::Flush() { return db_->Flush(rocksdb::FlushOptions(), families_); }
 
 Status Store::Compact() {

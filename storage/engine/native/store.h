@@ -91,6 +91,7 @@ class Store {
   Status Discard(const std::string& from, const std::string& to);
   // A rewriting under way ends soon, without a result.
   void EndRewriting();
+  uint32_t WritingProgress() const;
   std::string ScratchFile();
 
  private:
