@@ -262,6 +262,8 @@ export abstract class Backend implements ContextHost {
         if (this.passage !== undefined && !(Number(token) <= this.kv.now())) this.passage.heardOfCommit()
       },
     })
+    for (const [name, token] of settings.ofStart())
+      if (name === SESSION_TOKEN && !(Number(token) <= this.kv.now())) this.passage?.heardOfCommit()
   }
 
   // ── What contexts and functions ask ──────────────────────────────────────────────────────────────────────────
@@ -349,6 +351,14 @@ export abstract class Backend implements ContextHost {
     if (!isTold) return
     const sink = this.sink ?? this.identity.options.idleSink
     sink?.notice(placed)
+    this.#noticedSink = sink
+  }
+  #noticedSink: Sink | undefined
+
+  noticesFlow(): Promise<void> | undefined {
+    const sink = this.#noticedSink
+    this.#noticedSink = undefined
+    return sink === this.sink ? sink?.flow() : undefined
   }
 
   tellOfLongNames(sql: string): void {
@@ -715,7 +725,7 @@ export abstract class Backend implements ContextHost {
     if (this.#running) this.#interrupts.interrupt(canceled())
     else {
       this.attempt?.cancel()
-      this.passage?.cancel?.()
+      this.passage?.cancel()
     }
   }
   /** At the start of a statement that another thread may have tried first. */

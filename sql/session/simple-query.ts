@@ -75,7 +75,14 @@ export class SimpleQuery {
         const { node, text } = parsed[i]!
         const isLast = i === parsed.length - 1
         if (i > 0) this.#session.startTimeout()
-        const waiting = this.#amongSeveral(makeStatement(node, text, sql, []), sink, isLast)
+        const statement = makeStatement(node, text, sql, [])
+        const refreshed = i > 0 && !('VariableSetStmt' in node) ? this.#session.passage?.refreshWithin() : undefined
+        const waiting =
+          refreshed === undefined
+            ? this.#amongSeveral(statement, sink, isLast)
+            : this.#session.waits
+                .interruptible(refreshed, undefined)
+                .then(() => this.#amongSeveral(statement, sink, isLast))
         if (waiting instanceof Promise) return isLast ? waiting : waiting.then(() => goOn(i + 1, began))
         if (!isLast && stretchOver(began)) return this.#session.waits.turn().then(() => run(i + 1))
       }

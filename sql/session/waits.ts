@@ -19,6 +19,8 @@ interface WaitHost {
   takeTurn(): void
   checkInterrupts(): void
   checkOwners(): void
+  /** A promise where the client is behind with reading its notices. */
+  noticesFlow(): Promise<void> | undefined
 }
 
 /** A function's call that has stopped for a pause. */
@@ -78,7 +80,10 @@ export class Waits {
   #pause(pause: Pause): Promise<unknown> {
     if (pause === SLICE_OVER || pause.promise === undefined) {
       const awaited = this.#awaited
-      if (awaited === undefined) return this.turn()
+      if (awaited === undefined) {
+        const slow = this.#host.noticesFlow()
+        return slow === undefined ? this.turn() : this.interruptible(slow, 'Client')
+      }
       this.#awaited = undefined
       return this.interruptible(awaited.promise, awaited.wait)
     }

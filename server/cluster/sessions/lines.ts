@@ -94,7 +94,7 @@ export class Lines {
       this.#bundles.set(name, calling)
       calling.then((bundle) => {
         bundle.endAfterSilence(syncTimeoutMs, () => !reaches(node))
-        this.#watched({ socket: bundle.socket, cancel() {} }, node, way.role).socket.on('close', forget)
+        this.#watched({ socket: bundle.socket, async cancel() {} }, node, way.role).socket.on('close', forget)
       }, forget)
     }
     return callThrough(await this.#bundles.get(name)!, to, way)

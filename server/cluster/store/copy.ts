@@ -186,11 +186,15 @@ function parametersOf({ user, pid, databaseOid, settings, defaults }: Call): rea
   ]
 }
 
-function sendCancel({ host, port }: Address, pid: number, secret: number): void {
+/** Resolves when the node has acted on it, or will not. */
+function sendCancel({ host, port }: Address, pid: number, secret: number): Promise<void> {
   const request = cancelRequest(pid, secret)
   const socket = openSocket({ host, port }, () => socket.end(request))
   socket.on('error', () => {}) // what is to be cancelled ends with its node
+  socket.setTimeout(CONNECT_MS, () => socket.destroy())
+  return new Promise((resolve) => socket.resume().on('close', () => resolve()))
 }
+
 const APPLICATION = 'alopex replica'
 
 async function roleOf(client: pg.Client): Promise<Call['role']> {

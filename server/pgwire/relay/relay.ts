@@ -132,6 +132,10 @@ export class Relay {
   #token: string | undefined
   #discards = 0
   #isPassing = false
+  /** Since the client's last message, which may still wait for its session there. */
+  #isCancelled = false
+  /** A request is on its way there, and must not meet the next statement. */
+  #cancelling: Promise<boolean> | undefined
   /** The commit that the primary has begun and not answered. */
   #committing: string | undefined
   /** A transaction was begun here, and the next message decides where it runs. */
@@ -177,9 +181,17 @@ export class Relay {
       write: (bytes) => this.#trunk!.write(bytes),
     })
     passage.isRepeatedAfter = (error) => this.#try?.isRepeatedAfter(error) === true
-    passage.cancel = () => {
-      if (this.#isPassing) this.#line?.cancel()
-    }
+    passage.cancelThere = () => this.#cancel()
+  }
+
+  #cancel(): void {
+    this.#isCancelled = true
+    if (!this.#isPassing || this.#line === undefined) return
+    const cancelling = Promise.all([this.#cancelling, this.#line.cancel()]).then(() => {
+      if (this.#cancelling === cancelling) this.#cancelling = undefined
+      return true
+    })
+    this.#cancelling = cancelling
   }
 
   /** It need not see the client's next queries: another thread may answer them. */
@@ -198,8 +210,9 @@ export class Relay {
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
     if (type === TERMINATE) return false
+    this.#isCancelled = false
     if (this.#try !== undefined && !this.#try.goOnWith(type, buffer, start, end)) this.#try = undefined
-    const answered = ROUTED.has(type) ? this.#doubts.before(this.#batch) : undefined
+    const answered = ROUTED.has(type) ? (this.#doubts.before(this.#batch) ?? this.#cancelling) : undefined
     if (answered !== undefined) {
       const bytes = Buffer.from(buffer.subarray(start - HEADER, end))
       this.flush()
@@ -430,6 +443,7 @@ export class Relay {
       this.#hasPassedOn = true
       if (this.#passage.passesAll) this.#isInBatch = false
       if (block !== undefined) await this.#ask(block)
+      if (this.#isCancelled) throw sqlError('57014', 'canceling statement due to user request')
       if (sets.length > 0) await this.#beginBatch(sets)
       this.#isPassing = true
       this.#passage.leave()
@@ -818,7 +832,7 @@ export class Relay {
     this.#doubts.end()
     const trunk = this.#trunk
     this.#line = this.#trunk = undefined
-    this.#passage.cancel = undefined
+    this.#passage.cancelThere = undefined
     // In the midst of a statement its session there ends with the socket.
     if (this.#isPassing || this.#quiet !== undefined) trunk?.destroy()
     else {

@@ -126,7 +126,7 @@ export type NodeRole = 'primary' | 'replica' | 'read-replica' | 'witness'
 export interface Line {
   readonly socket: Duplex
   /** Ends the statement that runs there. */
-  cancel(): void
+  cancel(): Promise<void>
 }
 
 /** Which nodes must have a commit before its client is told. */

@@ -68,8 +68,11 @@ export class Passage {
   /** The primary watches idle_session_timeout: the value here may be outdated. */
   idlesThere = false
   #hasLeft = false
+  /** The staleness that was last seen to. */
+  #refreshedFor = -1
   /** Ends what runs on the primary for this session. */
-  cancel: (() => void) | undefined
+  cancelThere: (() => void) | undefined
+  #cancelCatchingUp: (() => void) | undefined
   /** Whether the statement that has just failed here goes to the primary: then nobody is to hear of the error. */
   isRepeatedAfter: ((error: unknown) => boolean) | undefined
 
@@ -251,6 +254,11 @@ export class Passage {
     return this.isOfPrimary ? this.#cluster.callReplica(caller) : this.#cluster.callPrimary(caller)
   }
 
+  cancel(): void {
+    this.#cancelCatchingUp?.()
+    this.cancelThere?.()
+  }
+
   /** Terminates the session that works for this one on the primary. */
   endThere(): void {
     const { pid, identity } = this.#host
@@ -310,21 +318,32 @@ export class Passage {
   /** Before what is here is shown: a promise when it is older than this session may see. */
   refresh(): Promise<void> | undefined {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
-    // Where nothing is passed on, the primary's answer is the one from its newest commit.
-    const standsIn = this.#readsFrom === 'primary' && !this.passesWrites
-    const oldest = standsIn ? 0 : this.#host.settings.number('alopex.max_staleness')
+    const oldest = (this.#refreshedFor = this.#stalenessMs)
     const isFresh = !this.#isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
     return isFresh ? undefined : this.#catchUp()
+  }
+
+  /** Between the statements of one message, which may have asked for more. */
+  refreshWithin(): Promise<void> | undefined {
+    return !this.isOfPrimary && (this.#isBehind || this.#stalenessMs !== this.#refreshedFor)
+      ? this.refresh()
+      : undefined
+  }
+
+  /** Where nothing can be passed on, the primary's answer is the one from its newest commit. */
+  get #stalenessMs(): number {
+    const { transaction, settings } = this.#host
+    const standsIn = this.#readsFrom === 'primary' && (!this.passesWrites || transaction.block !== 'idle')
+    return standsIn ? 0 : settings.number('alopex.max_staleness')
   }
 
   /** It may take as long as applying a large commit does; a cancel and statement_timeout end it. */
   async #catchUp(): Promise<void> {
     const timeoutMs = this.#host.settings.quick.statementTimeoutMs
-    const { cancel } = this
     let timer: NodeJS.Timeout | undefined
     try {
       await new Promise<void>((resolve, reject) => {
-        this.cancel = () => reject(sqlError('57014', 'canceling statement due to user request'))
+        this.#cancelCatchingUp = () => reject(sqlError('57014', 'canceling statement due to user request'))
         if (timeoutMs > 0)
           timer = setTimeout(() => reject(sqlError('57014', 'canceling statement due to statement timeout')), timeoutMs)
         this.#cluster.catchUp().then(resolve, () =>
@@ -337,7 +356,6 @@ export class Passage {
       })
     } finally {
       clearTimeout(timer)
-      this.cancel = cancel
     }
   }
 }

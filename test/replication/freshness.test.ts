@@ -1,0 +1,79 @@
+/** What a session asks of a replica holds however it is said; and a cancel meets the statement that it was meant for. */
+import { once } from 'node:events'
+import { connect as dial } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import pg from 'pg'
+import { expect, test } from 'vitest'
+import { cancelRequest } from '../../server/pgwire/startup-packet.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+
+async function pair() {
+  const start = nodeStarter()
+  const primary = await start('first', '--mode', 'primary')
+  const replica = await start('second', '--mode', 'replica', ...following(primary))
+  await ask(primary, 'create table t as select 0 as n')
+  await untilAnswer(replica, 'table t', [[0]])
+  return { primary, replica }
+}
+
+async function cancel(client: pg.Client & { processID?: number; secretKey?: number }): Promise<void> {
+  const socket = dial(client.port, '127.0.0.1').end(cancelRequest(client.processID!, client.secretKey!))
+  await once(socket.resume(), 'close')
+}
+
+test('in the message of the query, and when connecting', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await pair()
+  const [writer, reader] = [await connect(primary), await connect(replica)]
+  const shown = async (client: pg.Client, text: string) => [await client.query(text)].flat().flatMap(({ rows }) => rows)
+  const ways: Record<string, (token: string) => Promise<unknown>> = {
+    token: (token) => shown(reader, `set alopex.session_token = '${token}'; table t`),
+    staleness: () => shown(reader, 'set local alopex.max_staleness = 0; table t'),
+    primary: () => shown(reader, 'begin read only; set local alopex.read_from = "primary"; table t; commit'),
+    async connecting(token) {
+      const options = `-c alopex.session_token=${token}`
+      const client = new pg.Client({ host: '127.0.0.1', port: replica.port, user: 'postgres', options })
+      await client.connect()
+      return shown(client, 'table t').finally(() => client.end())
+    },
+  }
+  for (const [name, read] of Object.entries(ways))
+    for (let round = 0; round < 20; round++) {
+      const { rows } = await writer.query('update t set n = n + 1 returning n')
+      const [{ token }] = await shown(writer, "select current_setting('alopex.session_token') as token")
+      expect(await read(token), name).toEqual(rows)
+    }
+})
+
+test('a cancel ends a first write, and spares the statement after its own', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await pair()
+  const client = await connect(replica)
+  await client.query('table t')
+  process.kill(primary.pid, 'SIGSTOP')
+  const write = client.query('insert into t select 1 from pg_sleep(5)').catch(({ code }) => code)
+  for (let i = 0; i < 3; i++) await sleep(200).then(() => cancel(client))
+  process.kill(primary.pid, 'SIGCONT')
+  expect(await write).toBe('57014')
+
+  await client.query('begin; update t set n = 2')
+  for (let round = 0; round < 20; round++) {
+    await cancel(client)
+    expect((await client.query('select n from t, pg_sleep(0.02)')).rows).toEqual([{ n: 2 }])
+  }
+})
+
+test('notices wait for a client that does not read', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await pair()
+  const client = await connect(replica)
+  let notices = 0
+  client.on('notice', () => notices++)
+  client.connection.stream.pause()
+  const done = client.query("do $$ begin for i in 1..20000 loop raise notice '%', repeat('x', 10000); end loop; end $$")
+  await untilAnswer(
+    primary,
+    "select wait_event_type from pg_stat_activity where query like 'do %' and state = 'active'",
+    [['Client']],
+  )
+  client.connection.stream.resume()
+  await done
+  expect(notices).toBe(20000)
+})
