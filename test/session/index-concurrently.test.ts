@@ -396,3 +396,17 @@ test.each([
   await db.ask('rollback', 'other')
   expect(await db.ask('select n from u')).toBe('150\nSELECT 1')
 })
+
+const trying = (statement: string) => `do $$ begin ${statement}; exception when foreign_key_violation then end $$`
+
+test.each([
+  ['insert into child values (2); delete from child where id = 2', 'delete from t where id = 2'],
+  [trying('insert into child values (3)'), 'insert into t values (3, 3)'],
+  [trying('delete from t where id = 1'), 'delete from child'],
+])('SERIALIZABLE knows what a foreign key has read: %s', async (read, write) => {
+  await db.ask('insert into t values (1, 1), (2, 2); create table u (i int); create table child (id int references t)')
+  await db.ask('insert into child values (1)')
+  await db.ask(`${SERIAL}; select * from u`, 'other')
+  expect(await db.ask(`${SERIAL}; insert into u values (1); ${read}; commit`)).toContain('COMMIT')
+  expect(await db.ask(`${write}; commit`, 'other')).toContain('40001')
+})

@@ -97,6 +97,7 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
   const key = parentKey(x, path, converted)
   if (key === undefined) return false
   if (verified?.has(key)) return true
+  x.txn.noteRead(key)
   const isThere = yield* lockParent(x, fk, place, key, values)
   if (isRebuilt(x, fk, path)) {
     const now = yield* renewed(x, fk)
@@ -190,6 +191,7 @@ function* searchParent(x: Execution, fk: ForeignKey, values: Row): Waits<boolean
   for (const { table } of membersOf(fk.env.catalog, fk.parentTable)) {
     if (isLeaving(fk, table)) continue
     const { writer, positions } = fk.parentIn(table)
+    x.txn.noteRead(writer.prefix)
     for (const parent of newestRows(x, rowSpan(x.catalog.databaseOid, table), writer.read)) {
       if (parent === undefined || !equals(pick(parent.row, positions), values)) continue
       const { key } = parent
@@ -337,6 +339,8 @@ function* hasChildIn(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> 
   for (;;) {
     const [child] = yield* childrenOf(x, fk, values, 1)
     if (child === undefined) return false
+    // Whoever adds one where there is none reads the parent.
+    x.txn.noteRead(child.key)
     const granted = x.txn.lock(child.key, 'key-share', 'wait')
     if (!(granted instanceof Promise)) return true
     yield new Pause(granted)
