@@ -29,3 +29,13 @@ test.each([
   expect(await database.query(recorded)).toEqual(await database.query('SELECT n::text FROM t ORDER BY 1'))
   expect(tries).toBe(expectedTries)
 })
+
+test('a record has all digits of a float, whatever the session shows', async () => {
+  const database = await Database.open(':memory:')
+  onTestFinished(() => database.close())
+  await database.execute("SELECT alopex_enable('ledger')")
+  await database.execute("CREATE TABLE t (f float8); SELECT alopex.ledger_track('t')")
+  await database.execute('SET extra_float_digits = 0; INSERT INTO t VALUES (1234567890123456)')
+  const recorded = await database.query("SELECT alopex.ledger_change(payload) #> '{new,f}' AS f FROM alopex.ledger")
+  expect(recorded).toEqual([{ f: 1234567890123456 }])
+})

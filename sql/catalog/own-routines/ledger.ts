@@ -86,7 +86,8 @@ BEGIN
   PERFORM alopex.ledger_append(${CHANGE_SQL} || int4send(length(told)) || told);
 END $f$;
 
-CREATE OR REPLACE FUNCTION alopex.ledger_tracking() RETURNS trigger LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $f$
+CREATE OR REPLACE FUNCTION alopex.ledger_tracking() RETURNS trigger
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET extra_float_digits = 1 AS $f$
 BEGIN
   PERFORM alopex.ledger_note(TG_RELID, lower(TG_OP), CASE WHEN TG_OP IN ('UPDATE', 'DELETE') THEN to_json(OLD) END,
     CASE WHEN TG_OP IN ('INSERT', 'UPDATE') THEN to_json(NEW) END);
@@ -94,7 +95,7 @@ BEGIN
 END $f$;
 
 CREATE OR REPLACE FUNCTION alopex.ledger_track(relation regclass) RETURNS bigint
-LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET row_security = off AS $f$
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp SET row_security = off SET extra_float_digits = 1 AS $f$
 DECLARE
   noted bigint;
 BEGIN
@@ -102,7 +103,13 @@ BEGIN
   IF (SELECT relkind FROM pg_class WHERE oid = relation) = 'p' THEN
     RAISE wrong_object_type USING MESSAGE = format('%s is a partitioned table', relation), HINT = 'Track its partitions.';
   END IF;
-  IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = relation AND tgname = 'alopex_ledger') THEN RETURN 0; END IF;
+  IF EXISTS (SELECT FROM pg_trigger WHERE tgrelid = relation AND tgname = 'alopex_ledger') THEN
+    IF (SELECT count(*) FROM pg_trigger WHERE tgrelid = relation AND tgname IN ('alopex_ledger', 'alopex_ledger_truncate') AND tgenabled IN ('O', 'A')) < 2 THEN
+      RAISE WARNING 'some changes of % get no record: a trigger of the ledger is disabled or dropped', relation
+        USING HINT = 'Drop the trigger alopex_ledger, and track the table again.';
+    END IF;
+    RETURN 0;
+  END IF;
   EXECUTE format('CREATE CONSTRAINT TRIGGER alopex_ledger AFTER INSERT OR UPDATE OR DELETE ON %s INITIALLY DEFERRED
     FOR EACH ROW EXECUTE FUNCTION alopex.ledger_tracking()', relation);
   EXECUTE format('CREATE OR REPLACE TRIGGER alopex_ledger_truncate AFTER TRUNCATE ON %s EXECUTE FUNCTION alopex.ledger_tracking()', relation);
