@@ -27,7 +27,7 @@ import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
 import { followedPeriod } from './backup/changes.ts'
 import { keepNewest } from './backup/keep.ts'
-import { showMoment } from './backup/moment.ts'
+import { showTime } from './backup/moment.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
 import { byName, ofMixedFolder, readSources, showSource } from './backup/sources.ts'
 import { takeBackup } from './backup/take.ts'
@@ -153,11 +153,11 @@ function commands(): Command {
         say(await verifyLedger({ ...connectionOf(server), database }, tip))
         return
       }
-      const { name, files, bytes, reach } = await withProgress((progress) =>
+      const { name, files, bytes, reachMs } = await withProgress((progress) =>
         verifyBackup(new Archive(folder), backup, progress),
       )
       say(`backup ${name} is whole: ${size(bytes)} in ${files} files`)
-      if (reach !== undefined) say(`the changes after it are whole until ${showMoment(reach)}`)
+      if (reachMs !== undefined) say(`the changes after it are whole until ${showTime(reachMs)}`)
     })
 
   program

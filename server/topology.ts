@@ -24,7 +24,7 @@ import type { Graphs } from '../sql/vector/index-graph.ts'
 import { linkersOf } from '../sql/vector/settings.ts'
 import { COLUMN_FAMILIES, EngineError } from '../storage/engine/engine.ts'
 import { exchangeable } from '../storage/engine/exchangeable.ts'
-import { openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
+import { checkDataFile, openRocksEngine, type RocksEngine } from '../storage/engine/rocksdb.ts'
 import { systemClock } from '../storage/keys/clock.ts'
 import { hasDirectory } from '../storage/kv/cuts.ts'
 import type { Kv } from '../storage/kv/kv.ts'
@@ -148,6 +148,7 @@ function databaseOpener(
         folder: join(path, 'backup'),
         store: readFileSync(join(path, 'IDENTITY'), 'utf8').trim(),
         settings: systemFileOf(path),
+        checkFile: checkDataFile,
       },
     })
   }

@@ -57,6 +57,16 @@ export async function locate(frames: AsyncIterable<Frame>, base: Base, time: num
   )
 }
 
+/** Where the changes end, and the time that `locate` takes for that. undefined: there are none. */
+export async function endOf(
+  frames: AsyncIterable<Frame>,
+  after: Timestamp,
+): Promise<Pick<Stretch, 'upTo' | 'toMs'> | undefined> {
+  let last: Stretch | undefined
+  for await (last of stretchesOf(frames, after));
+  return last?.upTo === after ? undefined : last
+}
+
 async function* stretchesOf(frames: AsyncIterable<Frame>, start: Timestamp): AsyncGenerator<Stretch> {
   let after = start
   let fromMs = Number.NEGATIVE_INFINITY

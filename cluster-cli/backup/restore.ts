@@ -3,6 +3,7 @@
  * on the disk: a restore that fails leaves its target as it was. A target that is there stays, for it may be a mount point or a link,
  * and gets the files one by one.
  */
+
 import { existsSync } from 'node:fs'
 import { chmod, mkdir, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
@@ -13,7 +14,8 @@ import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
-import { reachOf } from './changes.ts'
+import { changesAfter } from './changes.ts'
+import { endOf } from './locate.ts'
 
 /** In a target that is there: where it is put together, before the process's number. */
 const COMING = '.restoring-'
@@ -31,7 +33,7 @@ export async function verifyBackup(
   archive: Archive,
   name: string | undefined,
   progress: Progress = QUIET,
-): Promise<Checked & { readonly reach: Timestamp | undefined }> {
+): Promise<Checked & { readonly reach: Timestamp | undefined; readonly reachMs: number | undefined }> {
   const found = await archive.read(name)
   let bytes = 0
   progress.begin(
@@ -42,8 +44,12 @@ export async function verifyBackup(
     for await (const piece of counting(archive.contents(file), progress)) bytes += piece.length
   // The changes that follow it are checked as they are read.
   const { store, after } = found.backup
-  const reach = after === undefined ? undefined : await reachOf(archive.folder, store, timestamp(after))
-  return { name: found.name, files: found.backup.files.length, bytes, reach: reach === after ? undefined : reach }
+  const from = after === undefined ? undefined : timestamp(after)
+  const end =
+    from === undefined
+      ? undefined
+      : await endOf(changesAfter(archive.folder, store, from, timestamp(Number.MAX_SAFE_INTEGER)), from)
+  return { name: found.name, files: found.backup.files.length, bytes, reach: end?.upTo, reachMs: end?.toMs }
 }
 
 /** `finish`: what else is done in the folder before it is moved to its place. */

@@ -42,6 +42,8 @@ export interface BackupPlace {
   readonly store: string
   /** What ALTER SYSTEM has written: it goes with the store. */
   readonly settings?: string
+  /** Rejects where a data file is damaged. */
+  readonly checkFile?: (path: string) => Promise<void>
 }
 
 /** How long `changes` waits for one. */
@@ -51,6 +53,7 @@ export class Backups {
   readonly #kv: Kv
   readonly #folder: string | undefined
   readonly #settings: string | undefined
+  readonly #checkFile: BackupPlace['checkFile']
   /** What the store calls itself: numbers of its data files mean something beside it alone. */
   readonly store: string
   /** By session. */
@@ -68,6 +71,7 @@ export class Backups {
     const folder = place?.folder
     this.#folder = folder
     this.#settings = place?.settings
+    this.#checkFile = place?.checkFile
     this.store = place?.store ?? ''
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
   }
@@ -133,6 +137,8 @@ export class Backups {
       throw error.code === 'ENOENT' ? sqlError('22023', `"${name}" is no file of the backup`) : error
     })
     try {
+      // Or a backup that cannot be read would take a good one's place.
+      if (position === 0 && name.endsWith('.sst')) await this.#checkFile?.(join(path, name))
       const buffer = Buffer.allocUnsafe(length)
       const { bytesRead } = await file.read(buffer, 0, length, position)
       return buffer.subarray(0, bytesRead)

@@ -1,6 +1,6 @@
 /** Every storage failure has one SQLSTATE and PostgreSQL's words. A new kind of KvReason does not compile until it has both. */
 import { key, type Oid, timestamp } from '../../storage/keys/brand.ts'
-import { type CommitMark, KvError, type KvReason } from '../../storage/range/errors.ts'
+import { type CommitMark, KvError, type KvReason, ofFailedRead } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords, isFileError } from '../types/file-error.ts'
 
@@ -84,7 +84,8 @@ const WORDS = {
 } as const satisfies { readonly [K in KvReason['kind']]: (reason: KvReason & { kind: K }, message: string) => SqlError }
 
 /** What a statement ends with. Errors that are not known here are bugs and pass through. */
-export function toSqlError(error: unknown, database?: Oid): unknown {
+export function toSqlError(thrown: unknown, database?: Oid): unknown {
+  const error = ofFailedRead(thrown)
   if (error instanceof KvError) {
     if (error.reason.kind === 'deadlock' && database !== undefined) {
       const detail = error.reason.detail.replaceAll(/ on relation \d+(?=;)/g, `$& of database ${database}`)

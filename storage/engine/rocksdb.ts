@@ -6,6 +6,7 @@
  * to a writer thread that commits all that waits with one fsync; it is woken once a turn of the event loop, so that
  * everything a turn commits shares that fsync. A thread that has nothing else to do writes a lone small commit itself.
  */
+
 import {
   closeSync,
   existsSync,
@@ -20,7 +21,7 @@ import {
 } from 'node:fs'
 import { createRequire } from 'node:module'
 import { constants } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type Key, key, type Timestamp, timestamp } from '../keys/brand.ts'
 import { addonFile, howToCompile } from './addon-file.ts'
 import { asWriteBatch, familyNumber, rawFamily, WriteBatch } from './batch.ts'
@@ -39,6 +40,7 @@ import {
   type Scanner,
   type ScanOptions,
 } from './engine.ts'
+import { checkLogIsThere } from './missing-log.ts'
 import { rowsOf } from './page.ts'
 
 const ROCKSDB_VERSION = '6.17.3'
@@ -137,6 +139,7 @@ type NativeError = Error & { readonly code: EngineReason }
 
 interface NativeModule {
   readonly rocksdbVersion: string
+  checkFile(path: string): Promise<void>
   selfTest(path: string, batch: Buffer, bytes: number, at: number, page: Buffer): number
   open(
     path: string,
@@ -210,13 +213,21 @@ export interface RocksEngine extends Engine {
 export function openRocksEngine(options: EngineOptions): RocksEngine {
   try {
     mkdirSync(options.path, { recursive: true })
+    checkLogIsThere(options.path)
   } catch (error) {
+    if (error instanceof EngineError) throw error
     const { code, message } = error as NodeJS.ErrnoException
     throw new EngineError(code === 'ENOSPC' ? 'disk-full' : 'io', message)
   }
   const path = realpathSync(options.path)
   return new Rocks(native(path), { ...options, path })
 }
+
+/** Reads a data file of a checkpoint. Rejects with EngineError where a block has not its checksum. */
+export const checkDataFile = (file: string): Promise<void> =>
+  native(dirname(file))
+    .checkFile(file)
+    .catch((error: unknown) => Promise.reject(engineError(error, file)))
 
 class Rocks implements RocksEngine {
   readonly #native: NativeEngine

@@ -1,4 +1,4 @@
-import type { EngineReason } from '../engine/engine.ts'
+import { EngineError, type EngineReason } from '../engine/engine.ts'
 import type { Key, RangeId, Timestamp, TxnId } from '../keys/brand.ts'
 
 /** By one of its writes a commit can be found later, on any node: no other one has written the key at that moment. */
@@ -72,3 +72,9 @@ export async function whenInReach<T>(read: () => T, isOver: () => boolean = () =
     }
   }
 }
+
+/** A read that the disk has failed comes as the engine's own error. */
+export const ofFailedRead = (error: unknown): unknown =>
+  error instanceof EngineError && (error.reason === 'corruption' || error.reason === 'io')
+    ? new KvError({ kind: 'engine', reason: error.reason }, error.message)
+    : error

@@ -1,7 +1,16 @@
 /** Backups of a server whose clock jumps, whose connections are used up, or whose disk is full. */
 import { execFileSync, spawnSync } from 'node:child_process'
 import dns from 'node:dns'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -273,6 +282,7 @@ test.runIf(FAKE_TIME)('a copy outlasts clock jumps and a lack of connections', P
   await jump(0)
   const wanted = await insert('right')
   await insert('too late')
+  expect((await verifyBackup(archive, undefined)).reachMs).toBeLessThanOrEqual(Date.now())
 
   const disconnect = "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'copier'"
   const connect = vi.spyOn(pg.Client.prototype, 'connect')
@@ -313,4 +323,27 @@ test.runIf(canMount)('a full disk is backed up, or the error says what to do', P
     code: '53100',
     hint: expect.stringContaining('Free'),
   })
+})
+
+test('a damaged data file is not backed up, and a missing log is noticed', PATIENT, async () => {
+  const { server, connection, client, run } = await start({})
+  await run("create table t as select 'needle ' || i as s from generate_series(1, 5000) i")
+  const archive = new Archive(join(folder, 'damaged'))
+  await takeBackup(archive, connection)
+  await client.end()
+  await server.kill()
+  const filesOf = (end: string) =>
+    readdirSync(server.folder)
+      .filter((name) => name.endsWith(end))
+      .map((name) => join(server.folder, name))
+  for (const file of filesOf('.sst'))
+    writeFileSync(file, readFileSync(file, 'latin1').replace('needle 2500', 'noodle 2500'), 'latin1')
+  for (const file of filesOf('.log')) rmSync(file)
+
+  await expect(server.start()).rejects.toThrow('write-ahead log')
+  writeFileSync(join(server.folder, '000000.log'), '')
+  await server.start()
+  await expect(ask(server, 'select count(s) from t')).rejects.toMatchObject({ code: 'XX001' })
+  await expect(takeBackup(archive, connection)).rejects.toMatchObject({ code: 'XX001' })
+  expect(await archive.names()).toHaveLength(1)
 })

@@ -11,6 +11,7 @@
 // and not freed memory; what they hold (iterators, the store) is let go by close.
 #define NAPI_VERSION 8
 #include <node_api.h>
+#include <rocksdb/convenience.h>
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/version.h>
 #include <sys/mman.h>
@@ -535,6 +536,12 @@ napi_value Checkpoint(napi_env env, napi_callback_info info) {
   return RunTask(env, [store, to] { return store->Checkpoint(to); });
 }
 
+// checkFile(path): of any family, since the order of its keys does not matter.
+napi_value CheckFile(napi_env env, napi_callback_info info) {
+  const std::string path = Arguments(env, info).Text(0);
+  return RunTask(env, [path] { return rocksdb::VerifySstFileChecksum(rocksdb::Options(), rocksdb::EnvOptions(), path); });
+}
+
 napi_value Flush(napi_env env, napi_callback_info info) {
   auto store = HandleOf(env, info)->store;
   return RunTask(env, [store] { return store->Flush(); });
@@ -815,11 +822,13 @@ napi_value SelfTest(napi_env env, napi_callback_info info) {
 }  // namespace alopex
 
 NAPI_MODULE_INIT() {
-  napi_value open, test, version;
+  napi_value open, test, check, version;
   napi_create_function(env, "open", NAPI_AUTO_LENGTH, alopex::Open, nullptr, &open);
   napi_set_named_property(env, exports, "open", open);
   napi_create_function(env, "selfTest", NAPI_AUTO_LENGTH, alopex::SelfTest, nullptr, &test);
   napi_set_named_property(env, exports, "selfTest", test);
+  napi_create_function(env, "checkFile", NAPI_AUTO_LENGTH, alopex::CheckFile, nullptr, &check);
+  napi_set_named_property(env, exports, "checkFile", check);
   const std::string text =
       std::to_string(ROCKSDB_MAJOR) + "." + std::to_string(ROCKSDB_MINOR) + "." + std::to_string(ROCKSDB_PATCH);
   napi_create_string_utf8(env, text.data(), text.size(), &version);
