@@ -214,20 +214,38 @@ export async function lostChanges(
   connection: pg.ClientConfig,
 ): Promise<{ readonly lost: readonly LostRow[]; readonly silent: readonly string[] }> {
   const { nodes } = await connected(connection, readStatus)
-  const lost: LostRow[] = []
+  const told: (readonly DatedRow[])[] = []
   const silent: string[] = []
   for (const { name, address, role } of nodes) {
     if (role === 'witness') continue
     const { rows } = await connected({ ...connection, ...addressOf(address) }, (client) =>
-      client.query<LostRow>('select node, committed_at::text, database, relation, change, "row", sql from alopex_lost'),
+      client.query<DatedRow>(`select node, committed_at::text, database, relation, change, "row", sql,
+        extract(epoch from committed_at)::float8 as seconds from alopex_lost`),
     ).catch((error: unknown) => {
       if (error instanceof pg.DatabaseError && error.code === '42501') throw error
       silent.push(name)
       return { rows: [] }
     })
-    lost.push(...rows)
+    told.push(rows)
   }
-  return { lost, silent }
+  return { lost: eachOnce(told), silent }
+}
+
+type DatedRow = LostRow & { readonly seconds: number }
+
+/** The old primary's replicas have lost the same commits, or the first of them: each moment is told by the node that has most of it. */
+export function eachOnce(byNode: readonly (readonly DatedRow[])[]): readonly LostRow[] {
+  const fullest = new Map<number, readonly LostRow[]>()
+  for (const rows of byNode) {
+    const moments = new Map<number, LostRow[]>()
+    for (const { seconds, ...row } of rows) {
+      if (!moments.has(seconds)) moments.set(seconds, [])
+      moments.get(seconds)!.push(row)
+    }
+    for (const [seconds, own] of moments)
+      if (own.length > (fullest.get(seconds)?.length ?? 0)) fullest.set(seconds, own)
+  }
+  return [...fullest].sort(([a], [b]) => a - b).flatMap(([, rows]) => rows)
 }
 
 /**

@@ -1,6 +1,6 @@
 /** `replication lost` where the stores have collected the versions that it would like to read. */
 import { expect, test } from 'vitest'
-import { type LostRow, lostChanges, printLost } from '../../cluster-cli/replication/replication.ts'
+import { eachOnce, type LostRow, lostChanges, printLost } from '../../cluster-cli/replication/replication.ts'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer, waitForReplicas } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
 
@@ -123,3 +123,11 @@ test('prepared transactions are named, and sync notes each replayed row once', {
 })
 
 const blocksOf = (lost: readonly LostRow[]): readonly string[] => printLost(lost).match(/^DO .*?^END \$lost\$;/gms)!
+
+test('what several nodes have lost is told once, in its order', () => {
+  const change = { committed_at: '', database: 'd', relation: 't', change: 'insert', row: null }
+  const of = (node: string, ...times: number[]) =>
+    times.map((seconds) => ({ ...change, node, seconds, sql: `${seconds}` }))
+  const told = eachOnce([of('a', 2, 3), of('b', 2, 3, 3, 4), of('c', 1)])
+  expect(told.map(({ node, sql }) => node + sql)).toEqual(['c1', 'a2', 'b3', 'b3', 'b4'])
+})
