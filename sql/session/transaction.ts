@@ -167,7 +167,7 @@ export class Transaction {
     if (this.moved !== undefined && this.readsAsCaller) this.#refuseOwnMove(catalog.relation(table))
     if (this.#overtaken !== undefined) this.#refuseOvertaken(catalog.relation(table))
     const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
-    if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot)
+    if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot, this.isolation === 'read-committed')
   }
   /** By their storage, the tables whose rows it has moved itself, and how far it had written then. */
   moved: Map<number, number> | undefined

@@ -7,7 +7,8 @@
  * In the same way a snapshot keeps a partition whose concurrent detach began after it.
  *
  * Rows that were moved where PostgreSQL leaves them (a new primary key) are all of the commit that moved them. An older snapshot would
- * find the table empty: it gets 40001 instead.
+ * find the table empty: it gets 40001 instead. After other rewrites only a statement's own snapshot does, under which a STABLE function
+ * has waited for the table.
  */
 import type { Timestamp } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
@@ -21,10 +22,13 @@ export const movedSince = ({ name }: RelationRow): SqlError =>
     hint: 'The transaction might succeed if retried.',
   })
 
+/** Whose older snapshots. */
+type Refused = 'all' | 'statements'
+
 export class YoungIndexes {
   /** The commit that brought each. */
   readonly #filled = new Map<Unseen, Timestamp>()
-  readonly #moved = new Map<number, Timestamp>()
+  readonly #moved = new Map<number, { readonly at: Timestamp; readonly refused: Refused }>()
 
   /** `oldest`: no snapshot in use is older. */
   filled(what: Unseen, at: Timestamp, oldest: Timestamp): void {
@@ -32,20 +36,21 @@ export class YoungIndexes {
     if (at > oldest) this.#filled.set(what, at)
   }
 
-  moved(storageId: number, at: Timestamp): void {
-    this.#moved.set(storageId, at)
+  moved(storageId: number, at: Timestamp, refused: Refused): void {
+    this.#moved.set(storageId, { at, refused })
   }
 
   /** Whether some snapshot in use may be older than a move. */
   hasMoved(kv: Pick<Kv, 'watermark'>): boolean {
     if (this.#moved.size === 0) return false
     const oldest = kv.watermark()
-    for (const [storageId, at] of this.#moved) if (at <= oldest) this.#moved.delete(storageId)
+    for (const [storageId, { at }] of this.#moved) if (at <= oldest) this.#moved.delete(storageId)
     return this.#moved.size > 0
   }
 
-  refuseMoved(table: RelationRow, snapshot: Timestamp): void {
-    if ((this.#moved.get(table.storageId) ?? 0) > snapshot) throw movedSince(table)
+  refuseMoved(table: RelationRow, snapshot: Timestamp, isOfStatement: boolean): void {
+    const move = this.#moved.get(table.storageId)
+    if (move !== undefined && move.at > snapshot && (isOfStatement || move.refused === 'all')) throw movedSince(table)
   }
 
   /** What came after a snapshot; undefined: nothing. */

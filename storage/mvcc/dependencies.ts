@@ -51,6 +51,8 @@ export class SerialTxn {
   readonly reads = new Reads()
   /** See `transferReads`: a statement or cursor may come to read there afterwards. */
   transfers: { readonly old: Footprint; readonly to: KeySpan }[] | undefined
+  /** All their `old`, to rule them out at once. */
+  transferred: Footprint | undefined
   hasWritten = false
   /** The earliest commit that overwrote what this one has read, and the earliest that such a one comes before in turn. */
   next = NEVER
@@ -121,7 +123,10 @@ export class Dependencies {
   transferReads(from: KeySpan, to: KeySpan): void {
     const old = new Footprint()
     old.addSpan(from.from, from.to)
-    for (const txn of this.#active) (txn.transfers ??= []).push({ old, to })
+    for (const txn of this.#active) {
+      ;(txn.transfers ??= []).push({ old, to })
+      ;(txn.transferred ??= new Footprint()).addSpan(from.from, from.to)
+    }
     for (const { reads } of this.#committed) {
       if (reads.meets(old) === undefined) continue
       const { size } = reads
@@ -133,7 +138,7 @@ export class Dependencies {
   /** After a statement, and before the commit. `written`: what it has written until now, undefined for nothing. */
   check(txn: SerialTxn, written: (() => Footprint) | undefined): Danger | undefined {
     txn.hasWritten = written !== undefined
-    if (txn.transfers !== undefined)
+    if (txn.transfers !== undefined && txn.reads.meets(txn.transferred!, false) !== undefined)
       for (const { old, to } of txn.transfers)
         if (txn.reads.meets(old, false) !== undefined) txn.reads.addSpan(to.from, to.to)
     this.#lookAtCommits(txn)

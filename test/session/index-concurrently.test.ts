@@ -410,3 +410,15 @@ test.each([
   expect(await db.ask(`${SERIAL}; insert into u values (1); ${read}; commit`)).toContain('COMMIT')
   expect(await db.ask(`${write}; commit`, 'other')).toContain('40001')
 })
+
+test('a walk that has waited for a rewrite does not find its table empty', async () => {
+  await db.ask('insert into t values (1, 2), (2, 3)')
+  await db.ask('begin; alter table t alter id type int8, alter v type int8')
+  const walk = () => db.ask("select from alopex_graph_traverse('t', '1', 5, 'outbound', 'id', 'v')", 'other')
+  const [walked, counted] = [walk(), db.ask('select from t', 'third')]
+  await untilWaiting(2)
+  await db.ask('commit')
+  expect(await walked).toContain('40001')
+  expect(await counted).toContain('SELECT 2')
+  expect(await walk()).toContain('SELECT 3')
+})

@@ -115,6 +115,9 @@ export async function rewriteTable(
   )
   await ddl.session.transaction.withoutChanges(since, () => drivePauses(ddl, moved))
   removeStorage(ddl, before)
+  ddl.session.hooks.ended.push((committed) => {
+    if (committed) ddl.session.server.young.moved(next.storageId, ddl.session.kv.now(), 'statements')
+  })
   for (const each of next.indexes) await refillIndex(ddl, current(ddl, each))
   return current(ddl, after.oid)
 }
@@ -130,7 +133,7 @@ export async function reorderTable(...[ddl, before, ...rest]: Parameters<typeof 
 export function refuseOlderReaders({ session }: Ddl, { storageId }: RelationRow): void {
   session.transaction.noteMoved(storageId)
   session.hooks.ended.push((committed) => {
-    if (committed) session.server.young.moved(storageId, session.kv.now())
+    if (committed) session.server.young.moved(storageId, session.kv.now(), 'all')
   })
 }
 
@@ -166,7 +169,7 @@ export function removeStorage(ddl: Ddl, row: RelationRow): void {
 /** SERIALIZABLE: later writers no longer meet the readers of that storage, so they have to where the table's rows are then. */
 function transferReads({ editor: { databaseOid }, session }: Ddl, row: RelationRow): void {
   const committedTable = () => session.server.catalogs.catalog(databaseOid).relation(row.index?.table ?? row.oid)
-  if (row.kind === 'S' || committedTable() === undefined) return
+  if (row.kind === 'S' || row.namespace === session.tempNamespace || committedTable() === undefined) return
   session.hooks.ended.push((committed) => {
     const table = committed ? committedTable() : undefined
     // A savepoint may have taken the change back.
