@@ -12,15 +12,17 @@
  *
  *     select alopex_backup_changes('7f3c…', 5)                  after the moment 5 (null: from now on), a piece at a time
  */
+
 import { existsSync, rmSync } from 'node:fs'
 import { mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { timestamp } from '../../storage/keys/brand.ts'
 import type { ChangeReader, Kv } from '../../storage/kv/kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
-import { sqlError } from '../types/error.ts'
+import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
 import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
+import { toSqlError } from './sqlstate-of.ts'
 
 export interface BackupFile {
   readonly name: string
@@ -125,6 +127,7 @@ export class Backups {
     position: number,
     length: number,
     tell: (message: string) => void,
+    takesDamage = false,
   ): Promise<Buffer> {
     const path = this.#open.get(pid)
     if (path === undefined) throw sqlError('55000', 'a backup is not in progress')
@@ -138,7 +141,8 @@ export class Backups {
     })
     try {
       // Or a backup that cannot be read would take a good one's place.
-      if (position === 0 && name.endsWith('.sst')) await this.#checkFile?.(join(path, name))
+      if (position === 0 && name.endsWith('.sst'))
+        await this.#checkFile?.(join(path, name)).catch((error: Error) => noteDamage(error, name, takesDamage && tell))
       const buffer = Buffer.allocUnsafe(length)
       const { bytesRead } = await file.read(buffer, 0, length, position)
       return buffer.subarray(0, bytesRead)
@@ -201,4 +205,12 @@ export class Backups {
     this.#rests.get(pid)?.close()
     this.#rests.delete(pid)
   }
+}
+
+function noteDamage(error: Error, name: string, warn: ((message: string) => void) | false): void {
+  if ((toSqlError(error) as SqlError).code !== 'XX001') throw error
+  const message = `the store's file ${name} is damaged`
+  if (warn === false)
+    throw sqlError('XX001', `${message}; with ignore_checksum_failure it is copied as it is`, { detail: error.message })
+  warn(message)
 }

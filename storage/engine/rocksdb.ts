@@ -40,7 +40,7 @@ import {
   type Scanner,
   type ScanOptions,
 } from './engine.ts'
-import { checkLogIsThere } from './missing-log.ts'
+import { checkLogIsThere, forgetConsent } from './missing-log.ts'
 import { rowsOf } from './page.ts'
 
 const ROCKSDB_VERSION = '6.17.3'
@@ -220,7 +220,9 @@ export function openRocksEngine(options: EngineOptions): RocksEngine {
     throw new EngineError(code === 'ENOSPC' ? 'disk-full' : 'io', message)
   }
   const path = realpathSync(options.path)
-  return new Rocks(native(path), { ...options, path })
+  const engine = new Rocks(native(path), { ...options, path })
+  forgetConsent(path)
+  return engine
 }
 
 /** Reads a data file of a checkpoint. Rejects with EngineError where a block has not its checksum. */

@@ -346,4 +346,7 @@ test('a damaged data file is not backed up, and a missing log is noticed', PATIE
   await expect(ask(server, 'select count(s) from t')).rejects.toMatchObject({ code: 'XX001' })
   await expect(takeBackup(archive, connection)).rejects.toMatchObject({ code: 'XX001' })
   expect(await archive.names()).toHaveLength(1)
+  await takeBackup(archive, { ...connection, options: '-c ignore_checksum_failure=on' })
+  expect(await archive.names()).toHaveLength(2)
+  expect(filesOf('000000.log')).toEqual([])
 })

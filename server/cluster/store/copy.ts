@@ -405,7 +405,8 @@ export async function copyAnew(
       await syncFolder(join(folder, aside))
       await noteUnfinished(folder, '')
     }
-    await copyStore(client, folder)
+    // Its own store is gone by the time that damage shows.
+    await copyStore(client, folder, true)
     await rm(join(folder, UNFINISHED))
   } finally {
     await client.end()
@@ -429,8 +430,9 @@ async function moveIn(folder: string): Promise<void> {
   await syncFolder(folder)
 }
 
-async function copyStore(client: pg.Client, folder: string): Promise<number> {
+async function copyStore(client: pg.Client, folder: string, takesDamage = false): Promise<number> {
   try {
+    if (takesDamage) await client.query('set ignore_checksum_failure = on')
     return await giveStore(client, new FolderTaker(folder))
   } catch (error) {
     throw new ConfigError(

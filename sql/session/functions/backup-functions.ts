@@ -35,7 +35,15 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
       throw sqlError('22023', `a piece has between 1 and ${PIECE_BYTES_MAX} bytes`)
     const tell = (message: string): void => session.notice({ severity: 'WARNING', code: '01000', message, fields: {} })
     return session.suspend(
-      () => session.server.backups.read(session.pid, name, position, length, tell),
+      () =>
+        session.server.backups.read(
+          session.pid,
+          name,
+          position,
+          length,
+          tell,
+          session.settings.bool('ignore_checksum_failure'),
+        ),
       'IPC',
     ) as Buffer
   }),
