@@ -54,7 +54,7 @@ function transactionOptions(session: Backend, options: readonly Node[] | undefin
     if (!('DefElem' in option)) continue
     const { defname, arg } = option.DefElem
     const text = constantText(arg)
-    if (defname === 'transaction_isolation') session.transaction.setIsolation(text)
+    if (defname === 'transaction_isolation') setIsolation(session, text)
     else if (defname === 'transaction_read_only') session.setReadOnly(truth(text))
     else if (defname === 'transaction_deferrable') session.transaction.deferrable = truth(text)
   }
@@ -428,3 +428,13 @@ function confirmed(session: Backend, tag: string): string {
 /** Whether the body that CALL or DO runs may commit and roll back. */
 export const mayEndTransaction = (session: Backend, call: UtilityCall): boolean =>
   !session.transaction.inBlock && !call.several && session.aroundUtility?.isAtomic !== true
+
+/** Only the primary knows of the writers. PostgreSQL's standby refuses the level; programs here may count on its being taken. */
+function setIsolation(session: Backend, level: string): void {
+  const { transaction, passage } = session
+  transaction.setIsolation(level)
+  if (level === 'serializable' && passage?.isOfPrimary === false && !passage.passesWrites) {
+    const message = 'SERIALIZABLE is REPEATABLE READ on a replica that passes nothing on'
+    session.notice({ severity: 'WARNING', code: '01000', message, fields: { hint: 'Connect to the primary.' } })
+  }
+}

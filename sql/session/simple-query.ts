@@ -9,6 +9,7 @@ import type { Backend } from './backend.ts'
 import { type Lifted, runAs } from './lifting/lift.ts'
 import { type Shape, shapeOf, TEXT_MAX } from './lifting/shape.ts'
 import { comesAgain, type Filled, filled } from './lifting/trial.ts'
+import { readsNothing } from './nodes/reach.ts'
 import { stretchOver } from './scheduler.ts'
 import type { MaybePromise, Sink } from './session.ts'
 import { makeStatement, prepareQuery, type Statement } from './statement.ts'
@@ -76,7 +77,10 @@ export class SimpleQuery {
         const isLast = i === parsed.length - 1
         if (i > 0) this.#session.startTimeout()
         const statement = makeStatement(node, text, sql, [])
-        const refreshed = i > 0 && !('VariableSetStmt' in node) ? this.#session.passage?.refreshWithin() : undefined
+        const refreshed =
+          i > 0 && !('VariableSetStmt' in node || readsNothing(node))
+            ? this.#session.passage?.refreshWithin()
+            : undefined
         const waiting =
           refreshed === undefined
             ? this.#amongSeveral(statement, sink, isLast)

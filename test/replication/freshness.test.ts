@@ -28,7 +28,11 @@ test('in the message of the query, and when connecting', { timeout: LIMIT_MS }, 
   const ways: Record<string, (token: string) => Promise<unknown>> = {
     token: (token) => shown(reader, `set alopex.session_token = '${token}'; table t`),
     staleness: () => shown(reader, 'set local alopex.max_staleness = 0; table t'),
-    primary: () => shown(reader, 'begin read only; set local alopex.read_from = "primary"; table t; commit'),
+    async primary() {
+      await reader.query('begin read only')
+      await reader.query("set local alopex.read_from = 'primary'")
+      return shown(reader, 'table t; commit')
+    },
     async connecting(token) {
       const options = `-c alopex.session_token=${token}`
       const client = new pg.Client({ host: '127.0.0.1', port: replica.port, user: 'postgres', options })
@@ -42,6 +46,17 @@ test('in the message of the query, and when connecting', { timeout: LIMIT_MS }, 
       const [{ token }] = await shown(writer, "select current_setting('alopex.session_token') as token")
       expect(await read(token), name).toEqual(rows)
     }
+
+  await reader.query('set alopex.pass_writes = off')
+  const warned = once(reader, 'notice')
+  await reader.query('begin isolation level serializable; commit; reset alopex.pass_writes')
+  expect((await warned)[0].message).toContain('is REPEATABLE READ')
+
+  await reader.query('begin read only')
+  await reader.query("set local alopex.read_from = 'primary'")
+  await primary.kill()
+  await reader.query({ name: 'end', text: 'rollback' })
+  expect(await shown(reader, 'table t')).toEqual([{ n: 80 }])
 })
 
 test('a cancel ends a first write, and spares the statement after its own', { timeout: LIMIT_MS }, async () => {

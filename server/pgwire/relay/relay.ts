@@ -288,7 +288,11 @@ export class Relay {
 
   #decide(frame: Frame, isForOther: boolean): MaybePromise<boolean> {
     if (isForOther) return this.#pass(frame)
-    const refreshed = this.#passage.refresh()
+    const reach = frame.type === QUERY ? this.#reach : this.statements.get(this.#statementOf(frame))?.reach
+    // Without a primary, a block can still be left. A portal was seen to when it was bound.
+    const isSpared =
+      this.#host.session.transactionStatus !== 'I' && (reach?.readsNothing === true || !this.#chooses(frame))
+    const refreshed = isSpared ? undefined : this.#passage.refresh()
     if (refreshed === undefined) return this.#answerHere(frame)
     // What has arrived meanwhile may be the very function or view that it uses.
     return refreshed.then(() => this.#asksOther(frame)).then((is) => (is ? this.#pass(frame) : this.#answerHere(frame)))

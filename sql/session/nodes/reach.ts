@@ -2,9 +2,11 @@
  * How far a statement reaches, told before it is bound: by its text, the functions that it calls and the views that it reads. Names
  * count in whatever schema they stand, since a needless way to the primary costs only time.
  */
+
 import type { ExecuteStmt, FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import { SESSION_TOKEN } from '../settings/cluster.ts'
 
 export interface Reach {
   readonly isForPrimary: boolean
@@ -21,6 +23,8 @@ export interface Reach {
   readonly isQuery: boolean
   /** It is one of the statements that read on a replica. */
   readonly takesSnapshot: boolean
+  /** It shows nothing that could be stale. */
+  readonly readsNothing?: boolean
   /** It may do what no rollback takes back, such as COMMIT or FETCH. */
   readonly runsOnce?: boolean
   /** The prepared statements that it names in an EXECUTE. */
@@ -137,6 +141,7 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     sets,
     isQuery,
     takesSnapshot: nodes.some((node) => DEPENDS.has(Object.keys(node)[0]!)),
+    readsNothing: nodes.length > 0 && nodes.every(readsNothing),
     runsOnce: !nodes.every((node) => reads(node) || REPEATABLE.has(Object.keys(node)[0]!)),
     executes: found.executes?.slice(0, executesAhead),
     deallocates: endedBy(nodes, statementOf),
@@ -144,6 +149,11 @@ export function reachOf(nodes: readonly Node[], catalog: Catalog | undefined): R
     ...named,
   }
 }
+
+export const readsNothing = (node: Node): boolean =>
+  'TransactionStmt' in node ||
+  ('VariableShowStmt' in node && node.VariableShowStmt.name !== SESSION_TOKEN) ||
+  ('VariableSetStmt' in node && node.VariableSetStmt.name?.startsWith('alopex.') === true)
 
 /** In a pipeline it holds for the writes that follow. */
 const setsTransaction = (node: Node): boolean =>
