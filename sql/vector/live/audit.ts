@@ -11,8 +11,8 @@ import type { Judge } from './judge.ts'
 
 /** The latest so many queries are judged together: few tell soon of a great change, many of a small one. */
 const WINDOWS = [8, 16, 32, 64, 128, 256]
-/** Standard errors by which they must find less. */
-const CLEARLY = 3
+/** Standard errors by which they must find less: to begin to count, and to go on. */
+const CLEARLY = { first: 3, still: 2 }
 /** Of one query's recall, at least: a few may agree by chance. */
 const DEVIATION_MIN = 0.1
 /** They are compared at the first effort at which stored vectors find so much. */
@@ -83,7 +83,8 @@ export class Audit {
     if (stored === undefined || this.#audited.size < WINDOWS[0]!) return undefined
     const all = Array.from(this.#audited.values(), ({ recalls }) => recalls)
     const step = EFFORTS.indexOf(stored.effort)
-    let clearest = { errors: CLEARLY, latest: [] as readonly Recalls[] }
+    const counts = table.some(({ isAsked }) => isAsked)
+    let clearest = { errors: counts ? CLEARLY.still : CLEARLY.first, latest: [] as readonly Recalls[] }
     for (const size of WINDOWS) {
       const latest = all.slice(-size)
       const { recall, error } = meanAt(latest, step, 0)
@@ -93,7 +94,9 @@ export class Audit {
     }
     const missed = stored.recall - meanAt(all.slice(-DOUBT.queries), step, 0).recall
     this.#isInDoubt = missed > DOUBT.missed && clearest.latest.length < DOUBT.settledBy
-    return clearest.latest.length === 0 ? [] : rowsOf(clearest.latest)
+    if (clearest.latest.length > 0) return rowsOf(clearest.latest)
+    // What was learned before a restart is not unlearned from a few.
+    return all.length < DOUBT.settledBy ? undefined : []
   }
 }
 
