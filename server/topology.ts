@@ -7,7 +7,7 @@
  *     engine (RocksDB) → a Raft group for each range, router, range → kv → database → (serve.ts) listener
  */
 
-import { existsSync, mkdirSync, readFileSync, statSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, realpathSync, statSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import { hostname, userInfo } from 'node:os'
 import { dirname, join, resolve } from 'node:path'
@@ -47,6 +47,7 @@ import { connectForeign } from './foreign-link.ts'
 import { limitLog } from './limits/log-limit.ts'
 import { memoryLeft } from './limits/memory.ts'
 import type { Log } from './monitoring/log.ts'
+import { watchLogFile } from './monitoring/log-file.ts'
 import { PASSING, writingTeller } from './monitoring/writing.ts'
 import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
@@ -346,6 +347,7 @@ function openStore(path: string, config: Config, log: Log, hasTime?: () => boole
       meanwhile: prepareForQueries,
       onWriting: writingTeller(path, log),
     })
+    void watchLogFile(engine, realpathSync(path), log)
     void limitLog(engine, path, Number(new SessionSettings(config.settings).get('max_wal_size')), log)
     return engine
   } catch (error) {

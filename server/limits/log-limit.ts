@@ -2,10 +2,12 @@
  * `max_wal_size`. The store's write-ahead log holds what is in memory and in no data file yet; a start after a crash reads all of it.
  * The store bounds it by itself. For a lower bound, memory is written out as soon as the log has grown past that.
  */
+
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { type Engine, EngineError } from '../../storage/engine/engine.ts'
+import { isLogFile } from '../../storage/engine/missing-files.ts'
 import type { Log } from '../monitoring/log.ts'
 
 /** As storage/engine/native/store.cc has it. */
@@ -28,5 +30,5 @@ export async function limitLog(engine: Engine, folder: string, megabytes: number
 
 const logBytes = (folder: string): number =>
   readdirSync(folder)
-    .filter((name) => /^\d+\.log$/.test(name))
+    .filter(isLogFile)
     .reduce((sum, name) => sum + (statSync(join(folder, name), { throwIfNoEntry: false })?.size ?? 0), 0)

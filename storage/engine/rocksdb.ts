@@ -40,7 +40,7 @@ import {
   type Scanner,
   type ScanOptions,
 } from './engine.ts'
-import { checkLogIsThere, forgetConsent } from './missing-log.ts'
+import { checkNothingIsMissing, forgetConsent } from './missing-files.ts'
 import { rowsOf } from './page.ts'
 
 const ROCKSDB_VERSION = '6.17.3'
@@ -213,7 +213,7 @@ export interface RocksEngine extends Engine {
 export function openRocksEngine(options: EngineOptions): RocksEngine {
   try {
     mkdirSync(options.path, { recursive: true })
-    checkLogIsThere(options.path)
+    checkNothingIsMissing(options.path)
   } catch (error) {
     if (error instanceof EngineError) throw error
     const { code, message } = error as NodeJS.ErrnoException

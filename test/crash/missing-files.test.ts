@@ -1,0 +1,41 @@
+/** Files that somebody takes out of a data folder. */
+import { readdirSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { isLogFile } from '../../storage/engine/missing-files.ts'
+import { ask, LIMIT_MS, nodeStarter, until } from '../support/cluster.ts'
+
+test('a start without CURRENT leaves the store as it is', { timeout: LIMIT_MS }, async () => {
+  const server = await nodeStarter()('only')
+  await ask(server, 'create table t as select 1')
+  await server.stop()
+  await server.start()
+  await server.stop()
+  const current = join(server.folder, 'CURRENT')
+  renameSync(current, `${server.folder}.current`)
+  await expect(server.start()).rejects.toThrow('no file CURRENT')
+  renameSync(`${server.folder}.current`, current)
+  await server.start()
+  expect(await ask(server, 'table t')).toEqual([[1]])
+})
+
+test('commits in a deleted log are saved, and a deleted folder takes no more', { timeout: LIMIT_MS }, async () => {
+  const server = await nodeStarter()('only')
+  const logs = () => readdirSync(server.folder).filter(isLogFile)
+  await ask(server, 'create table t as select 1')
+  // The second new log is begun after the first one's writing out has ended.
+  for (let round = 0; round < 2; round++) {
+    for (const name of logs()) rmSync(join(server.folder, name))
+    await ask(server, 'insert into t values (2)')
+    await until(async () => logs().length > 0)
+  }
+  expect(server.said).toContain('was deleted or replaced')
+  await server.kill()
+  await server.start()
+  expect(await ask(server, 'select distinct * from t order by 1')).toEqual([[1], [2]])
+
+  rmSync(server.folder, { recursive: true, maxRetries: 10 })
+  const write = () => ask(server, 'insert into t values (3)').catch(({ code }) => code)
+  await expect.poll(write, { timeout: LIMIT_MS / 10 }).toBe('58030')
+  await server.kill()
+})
