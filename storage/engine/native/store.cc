@@ -133,6 +133,19 @@ bool EndsWith(const std::string& text, const std::string& end) {
   return text.size() >= end.size() && text.compare(text.size() - end.size(), end.size(), end) == 0;
 }
 
+// Under the folder's lock: a log that another process writes may seem to have a gap, and is cut short while it is mapped here.
+Status CheckLogs(rocksdb::Env* env, const std::string& folder) {
+  rocksdb::FileLock* lock = nullptr;
+  Status status = env->LockFile(folder + "/LOCK", &lock);
+  if (!status.ok()) return status;
+  if (LogHidesRecords(folder)) {
+    if (!LogEndIsTorn(folder)) status = Status::Corruption("a record of the log is damaged, and records behind it were durable");
+    else if (!EndLogsAtGaps(folder)) status = Errno("the torn end of the log");
+  }
+  const Status unlocked = env->UnlockFile(lock);
+  return status.ok() ? unlocked : status;
+}
+
 // Data files that are kept open: all, unless the process may open only few files. Then the clients have the other half.
 int OpenFilesMax() {
   rlimit limit{};
@@ -260,14 +273,10 @@ Status Store::OpenDatabase() {
   // A whole log opens at once. A log with a bad record opens only when nothing in it says that an fsync covered the
   // bad place: then it is the torn end of a crash, and everything before it is kept. Else acknowledged writes would
   // be lost without a word.
-  if (LogHidesRecords(options_.path)) {
-    if (!LogEndIsTorn(options_.path)) {
-      return Status::Corruption("a record of the log is damaged, and records behind it were durable");
-    }
-    if (!EndLogsAtGaps(options_.path)) return Errno("the torn end of the log");
-  }
+  Status status = CheckLogs(env_.get(), options_.path);
+  if (!status.ok()) return status;
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
-  Status status = rocksdb::DB::Open(db, options_.path, families, &families_, &db_);
+  status = rocksdb::DB::Open(db, options_.path, families, &families_, &db_);
   if (status.IsCorruption() && LogEndIsTorn(options_.path)) {
     db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
     status = rocksdb::DB::Open(db, options_.path, families, &families_, &db_);
