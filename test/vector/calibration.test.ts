@@ -1,7 +1,10 @@
 /** What a calibration asks for finds what was promised, of queries that are not stored. */
+
 import { describe, expect, test } from 'vitest'
 import { Graph } from '../../sql/vector/graph/graph.ts'
+import { Audit } from '../../sql/vector/live/audit.ts'
 import { Calibration } from '../../sql/vector/live/calibration.ts'
+import { graphJudge } from '../../sql/vector/live/judge.ts'
 import { random } from '../bench/vector/vector-data.ts'
 import { openDatabaseOver } from './database.ts'
 
@@ -213,6 +216,24 @@ describe('a calibration', () => {
       }
     },
   )
+
+  test('unlearns what a checkpoint has of real queries from many easy ones, not from a few', async () => {
+    const chance = random(9)
+    const vectors = Array.from({ length: 1000 }, () => Float32Array.from({ length: 4 }, chance))
+    const graph = await graphOf('l2', vectors)
+    const stored = { share: 1, depth: 10, effort: 10, recall: 0.95, error: 0.01 }
+    const table = [stored, { ...stored, recall: 0.5, isAsked: true as const }]
+    const isOver = () => false
+    const audited = { graph, linked: 1000, edition: 0, isOver, judging: () => graphJudge(graph, 1000, isOver) }
+    const audit = new Audit()
+    const after = async (queries: Float32Array[]) => {
+      for (const packed of queries.map(bytesOf)) await audit.add({ packed, walked: packed }, audited)
+      return audit.rowsBeside(table)
+    }
+    expect(await after(vectors.slice(0, 16))).toBeUndefined()
+    expect(await after(vectors.slice(16, 64))).toEqual([])
+    graph.close()
+  })
 
   test('tells what it measured, with its error', async () => {
     const chance = random(8)

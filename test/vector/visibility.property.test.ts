@@ -199,12 +199,14 @@ async function answer(sql: string, session: string): Promise<string> {
   }
 }
 
-const SETTINGS = 'set lock_timeout = 1; set statement_timeout = 2000; set enable_seqscan = off'
+const SETTINGS = 'set lock_timeout = 1; set enable_seqscan = off'
 const known = new Set<string>()
 
 async function told(sql: string, session: string): Promise<string> {
   if (!known.has(session)) {
     await db!.run(SETTINGS, session)
+    // Not for searches: the clock jumps with every look at it, also those of background work.
+    if (session === 'ddl') await db!.run('set statement_timeout = 2000', session)
     known.add(session)
   }
   const said = await answer(sql, session)
