@@ -80,6 +80,8 @@ export class Group {
   #isScheduled = false
   #isDeferring = false
   #isClosed = false
+  /** It has won an election, or a leader has found nothing missing that it had confirmed. */
+  isLogConfirmed = false
   /** This node leads: it has applied an entry of its own term, and nobody else may be answering still. */
   #leads = false
   /** As the leader has told. */
@@ -247,6 +249,7 @@ export class Group {
       )
       return
     }
+    if (message.kind === 'heartbeat' && message.term >= this.#raft.term) this.isLogConfirmed = true
     // A member is silent while it takes a copy.
     if (message.kind === 'heartbeat-answer') this.#raft.snapshotSent(message.from, true)
     this.#raft.step(message)
@@ -664,6 +667,7 @@ export class Group {
     this.#role = role
     this.#leader = leader
     this.#reads.leaderChanged()
+    this.isLogConfirmed ||= role === 'leader'
     if (role === 'leader') return // heard of when it has applied its first entry
     this.#leads = false
     this.#synced = 0

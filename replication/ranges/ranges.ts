@@ -8,6 +8,7 @@
  *
  * A range that was merged away keeps its group until every holder has told the coordinator that it needs no more of it.
  */
+
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
 import { TABLES } from '../../storage/keys/map.ts'
@@ -29,6 +30,7 @@ import { PLACES_VERSION } from '../transport/version.ts'
 import { excuses, type Host, LOOK_MS } from './host.ts'
 import { Links } from './links.ts'
 import type { RangeMessage, SystemCopy } from './messages.ts'
+import { Probation } from './probation.ts'
 import { Replicas } from './replicas.ts'
 import { wantedMembers } from './steering.ts'
 import { readSystem, writeSystem } from './system-copy.ts'
@@ -67,6 +69,7 @@ export class RangeGroups {
   readonly #host: Host
   readonly #replicas: Replicas
   readonly #links: Links
+  readonly #probation: Probation
   /** What groups have to do in this turn of the event loop. */
   readonly #due: (() => void)[] = []
   /** Of ranges that have ended: who needs no more of them. */
@@ -84,6 +87,7 @@ export class RangeGroups {
       else host.send(to, message)
     }
     this.#host = { ...host, send }
+    this.#probation = new Probation(host.system)
     this.#replicas = new Replicas(this.#host, {
       soon: this.#soon,
       applied: ({ id }) => this.#links.applied(id),
@@ -196,6 +200,10 @@ export class RangeGroups {
       case 'ended':
         this.#complete.get(range)?.add(from)
         return
+      case 'vote':
+      case 'vote-answer':
+        this.#probation.afterwards(() => replica?.hear(message))
+        return
       default: {
         const isCall = message.kind === 'heartbeat' || message.kind === 'append'
         const called = replica ?? (isCall ? this.#replicas.called(range) : undefined)
@@ -275,6 +283,7 @@ export class RangeGroups {
       const ended = [...this.#replicas.entries.values()].filter(({ endedAt }) => endedAt !== undefined)
       for (const id of this.#complete.keys()) if (!this.#replicas.entries.has(id)) this.#complete.delete(id)
       if (ended.length > 0) this.#replicas.follow()
+      this.#probation.look()
       this.#replicas.look()
       for (const entry of ended) this.#retire(entry)
       this.#links.systemChanged()

@@ -29,6 +29,8 @@ class Cluster {
   readonly world: World
   readonly nodes = new Map<NodeId, Node>()
   writeMs = 1
+  /** These hear nothing of the system range. */
+  deaf: readonly NodeId[] = []
 
   constructor(seed: number) {
     this.world = new World(seed)
@@ -50,7 +52,8 @@ class Cluster {
         {
           ...common,
           machine,
-          send: (message) => world.after(5, () => nodes.get(message.to)?.system.receive(message)),
+          send: (message) =>
+            world.after(5, () => this.deaf.includes(message.to) || nodes.get(message.to)?.system.receive(message)),
           roleChanged: () => ranges.systemChanged(),
           replaced: unexpected,
         },
@@ -126,4 +129,12 @@ test('a leader whose successor dies takes commits again at once', async () => {
   world.after(50, () => system.append(batch, (error) => answers.push(error)))
   await world.run(() => answers.length > 0, 500)
   expect(answers).toEqual([undefined])
+})
+
+test('a node whose folder no coordinator has checked votes in a range only after a while', async () => {
+  const cluster = new Cluster(1)
+  cluster.deaf = IDS
+  await cluster.world.run(() => cluster.leaderOf(TABLES_RANGE) !== undefined, 60_000)
+  expect(cluster.world.now).toBeGreaterThan(7000)
+  expect(cluster.world.now).toBeLessThan(15_000)
 })
