@@ -1,5 +1,5 @@
 /** Files that somebody takes out of a data folder. */
-import { readdirSync, renameSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isLogFile } from '../../storage/engine/missing-files.ts'
@@ -38,4 +38,28 @@ test('commits in a deleted log are saved, and a deleted folder takes no more', {
   const write = () => ask(server, 'insert into t values (3)').catch(({ code }) => code)
   await expect.poll(write, { timeout: LIMIT_MS / 10 }).toBe('58030')
   await server.kill()
+})
+
+test('a MANIFEST that is cut short or outdated deletes nothing', { timeout: LIMIT_MS }, async () => {
+  const server = await nodeStarter()('only')
+  const { folder } = server
+  await ask(server, 'create table t as select 1')
+  await server.stop()
+  cpSync(folder, `${folder}.older`, { recursive: true })
+  await server.start()
+  await ask(server, 'insert into t values (2)')
+  await server.stop()
+  const current = readFileSync(join(folder, 'CURRENT'), 'utf8')
+  const manifest = join(folder, current.trim())
+  const whole = readFileSync(manifest)
+
+  writeFileSync(manifest, whole.subarray(0, -200))
+  await expect(server.start()).rejects.toThrow('is cut short, or from an older copy')
+  writeFileSync(manifest, whole)
+  cpSync(`${folder}.older`, folder, { recursive: true })
+  await expect(server.start()).rejects.toThrow('is cut short, or from an older copy')
+
+  writeFileSync(join(folder, 'CURRENT'), current)
+  await server.start()
+  expect(await ask(server, 'table t order by 1')).toEqual([[1], [2]])
 })

@@ -48,8 +48,8 @@
     },
     {
       'target_name': 'engine',
-      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'gaps.cc', 'huge_pages.cc',
-        'log_check.cc', 'many.cc', 'memtable.cc', 'narrow.cc',
+      'sources': ['ahead.cc', 'binding.cc', 'block_memory.cc', 'cursor.cc', 'files.cc', 'folder.cc', 'gaps.cc',
+        'huge_pages.cc', 'log_check.cc', 'many.cc', 'memtable.cc', 'narrow.cc',
         'older_glibc.cc', 'reserve.cc', 'scattered.cc', 'store.cc', 'stretches.cc', 'writer.cc'],
       'dependencies': ['rocksdb', 'checksums'],
       'include_dirs': ['<(rocksdb)/rocksdb'],  # scattered.cc knows what a block is, memtable.cc a skip list

@@ -6,6 +6,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "folder.h"
+
 namespace alopex {
 
 using rocksdb::FSWritableFile;
@@ -91,6 +93,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
         state_(std::move(state)),
         name_(std::move(name)),
         is_log_(EndsWith(name_, ".log")),
+        is_manifest_(name_.find("/MANIFEST-", name_.rfind('/')) != std::string::npos),
         takes_reserve_(!EndsWith(name_, ".sst") && !EndsWith(name_, ".ingest")) {}
 
   // Files of flushes have a high priority, those of compactions a low one.
@@ -182,6 +185,8 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   IOStatus Synced(IOStatus status) {
     syncs_++;
     state_->progress.fetch_add(1, std::memory_order_relaxed);
+    // CURRENT names a new one only after its first sync.
+    if (status.ok() && is_manifest_ && syncs_ > 1) NoteSynced(name_, size_);
     if (status.ok()) return status;
     state_->sync_failed = true;
     return IOStatus::IOError(status.ToString());  // whatever the reason: it does not pass
@@ -190,7 +195,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   std::unique_ptr<FSWritableFile> file_;
   std::shared_ptr<State> state_;
   const std::string name_;
-  const bool is_log_;
+  const bool is_log_, is_manifest_;
   bool takes_reserve_, is_compaction_ = false, failed_ = false;
   uint64_t size_ = 0, group_ = ~uint64_t{0}, group_begins_ = 0;
   std::atomic<uint64_t> syncs_{0};  // a flush syncs logs too, in its own thread

@@ -269,11 +269,13 @@ Status Store::OpenDatabase() {
   data_options_ = rocksdb::Options(db, families[kData].options);
 
   mkdir(options_.path.c_str(), 0755);  // RocksDB says what is wrong with it
+  Status status = lock_.Take(options_.path);
+  if (!status.ok()) return status;
   files_->reserve()->Open(options_.path);
   // A whole log opens at once. A log with a bad record opens only when nothing in it says that an fsync covered the
   // bad place: then it is the torn end of a crash, and everything before it is kept. Else acknowledged writes would
   // be lost without a word.
-  Status status = CheckLogs(env_.get(), options_.path);
+  status = CheckLogs(env_.get(), options_.path);
   if (!status.ok()) return status;
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kAbsoluteConsistency;
   status = rocksdb::DB::Open(db, options_.path, families, &families_, &db_);

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "files.h"
+#include "folder.h"
 #include "gaps.h"
 #include "garbage.h"
 #include "stretches.h"
@@ -120,6 +121,7 @@ class Store {
   void LetOldFilesGo();
 
   OpenOptions options_;
+  FolderLock lock_;
   std::shared_ptr<Files> files_ = std::make_shared<Files>();
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(files_);
   rocksdb::Options data_options_;
