@@ -42,8 +42,8 @@ const SETS: readonly (readonly [name: string, metric: Metric, draw: Draw])[] = [
 const bytesOf = ({ buffer }: Float32Array): Uint8Array => new Uint8Array(buffer)
 
 /** Linked in this thread: the same graph in every run. */
-async function graphOf(metric: Metric, vectors: readonly Float32Array[]): Promise<Graph> {
-  const spec = { element: 'f32', metric, dimensions: vectors[0]!.length, m: 8, efConstruction: 40, seed: 3 } as const
+async function graphOf(metric: Metric, vectors: readonly Float32Array[], m = 8): Promise<Graph> {
+  const spec = { element: 'f32', metric, dimensions: vectors[0]!.length, m, efConstruction: 5 * m, seed: 3 } as const
   const graph = Graph.create(spec, { bytesMax: 64 << 20 })
   for (const vector of vectors) graph.append(bytesOf(vector), 1)
   await graph.linkAll(0, graph.slots)
@@ -107,7 +107,7 @@ describe('a calibration', () => {
       const centre = Float32Array.from({ length: 32 }, () => gauss() * 10)
       for (let j = 0; j < 60; j++) vectors.push(centre.map((x) => x + gauss() * 0.1))
     }
-    const graph = await graphOf('l2', vectors)
+    const graph = await graphOf('l2', vectors, 2)
     const calibration = new Calibration()
     await calibration.run(graph, graph.slots, () => false)
     // A walk would look at as much as there is.

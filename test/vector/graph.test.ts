@@ -1,10 +1,12 @@
 /** The graph with real threads, at its limits, and through a checkpoint. */
+
 import { crc32 } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CheckpointError } from '../../sql/vector/graph/checkpoint.ts'
 import { Graph, type GraphHits, type GraphSpec } from '../../sql/vector/graph/graph.ts'
 import { GRAPH, HEADER_AT } from '../../sql/vector/graph/layout.ts'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
+import { plainDistance } from '../../sql/vector/graph/twin.ts'
 
 const SPEC: GraphSpec = { element: 'f32', metric: 'l2', dimensions: 24, m: 8, efConstruction: 40, seed: 3 }
 const LIMITS = { bytesMax: 256 << 20 }
@@ -283,4 +285,47 @@ describe('the graph', () => {
     older.set(before, 4)
     await expect(Graph.restore(SPEC, LIMITS, blocks.with(0, older))).rejects.toThrow('version 4 is not 6')
   })
+})
+
+test.each(['cosine', 'inner-product', 'l2'] as const)(
+  'by %s, documents whose chunks come one after the other form no islands',
+  async (metric) => {
+    let x = 1
+    const noise = () => (x = (x * 48271) % 2147483647) / 2147483647 - 0.5
+    const around = (centre: Float32Array, by: number) => centre.map((n) => n + by * (noise() + noise()))
+    const packed = (vector: Float32Array, length = Math.hypot(...vector)) =>
+      new Uint8Array(vector.map((n) => n / length).buffer)
+    const topics = Array.from({ length: 50 }, () => around(new Float32Array(64), 1))
+    const documents = Array.from({ length: 200 }, (_, i) => around(topics[i % 50]!, 0.7))
+    const graph = Graph.create({ ...SPEC, metric, dimensions: 64, m: 16, efConstruction: 64 }, LIMITS)
+    for (const document of documents)
+      for (let chunk = 0; chunk < 100; chunk++) graph.link(graph.append(packed(around(document, 0.15)), 1))
+    expect(
+      await recall(
+        graph,
+        documents.map((document) => packed(document)),
+        300,
+      ),
+    ).toBeGreaterThan(0.997)
+  },
+)
+
+test('products of sparse vectors of any lengths', async () => {
+  let x = 1
+  const below = (bound: number) => (x = (x * 48271) % 2147483647) % bound
+  const spec = { ...SPEC, element: 'sparse', metric: 'inner-product', dimensions: 60 } as const
+  const all = Array.from({ length: 61 }, (_, density) => {
+    const indexes = [...Array(60).keys()].filter(() => below(60) < density)
+    const { buffer } = Float32Array.from(indexes.flatMap(() => [0, 1 + below(9)]))
+    for (const [i, index] of indexes.entries()) new Uint32Array(buffer)[2 * i] = index
+    return new Uint8Array(buffer)
+  })
+  const graph = Graph.create(spec, LIMITS)
+  const stored = new Map(all.map((vector) => [graph.append(vector, 1), vector]))
+  for (const query of all) {
+    const { slots, distances } = await graph.exact(query)
+    expect(slots).toHaveLength(all.length)
+    for (const [i, slot] of slots.entries())
+      expect(distances[i]).toBeCloseTo(plainDistance(spec, query, stored.get(slot)!))
+  }
 })

@@ -154,17 +154,43 @@ static float jaccard(const char *q, const char *a, u32 n) {
 }
 
 /* Sparse vectors: a count, three unused words, then pairs of index and value by ascending index; summed as doubles. */
-INLINE double sparse_term(u32 metric, double x, double y) {
-  double d = x - y;
-  return metric == METRIC_L2 ? d * d : metric == METRIC_L1 ? (d < 0 ? -d : d) : x * y;
+INLINE v128_t four_indexes(const SparseElement *at) {
+  return wasm_i32x4_shuffle(wasm_v128_load(at), wasm_v128_load(at + 2), 0, 2, 4, 6);
+}
+/* Only common indexes count, and they are few: four of each side are compared at once, without a branch on who is ahead. */
+static float sparse_product(const Sparse *q, const Sparse *a) {
+  const SparseElement *x = q->elements, *y = a->elements, *x_end = x + q->count, *y_end = y + a->count;
+  double s = 0;
+  while (x_end - x >= 4 && y_end - y >= 4) {
+    v128_t own = four_indexes(x), other = four_indexes(y), equal = wasm_i32x4_eq(own, other);
+    equal |= wasm_i32x4_eq(own, wasm_i32x4_shuffle(other, other, 1, 2, 3, 0));
+    equal |= wasm_i32x4_eq(own, wasm_i32x4_shuffle(other, other, 2, 3, 0, 1));
+    equal |= wasm_i32x4_eq(own, wasm_i32x4_shuffle(other, other, 3, 0, 1, 2));
+    for (u32 common = wasm_i32x4_bitmask(equal); common; common &= common - 1) {
+      const SparseElement *one = x + __builtin_ctz(common);
+      u32 place = __builtin_ctz(wasm_i32x4_bitmask(wasm_i32x4_eq(other, wasm_i32x4_splat(one->index))));
+      s += (double)one->value * y[place].value;
+    }
+    u32 x_last = x[3].index, y_last = y[3].index;
+    x += 4 * (x_last <= y_last);
+    y += 4 * (y_last <= x_last);
+  }
+  while (x < x_end && y < y_end) {
+    u32 i = x->index, j = y->index;
+    if (i == j) s += (double)x->value * y->value;
+    x += i <= j;
+    y += j <= i;
+  }
+  return (float)s;
 }
 static float sparse(u32 metric, const Sparse *q, const Sparse *a) {
+  if (metric == METRIC_IP || metric == METRIC_COSINE) return sparse_product(q, a);
   double s = 0;
   u32 i = 0, j = 0;
   while (i < q->count || j < a->count) {
     u32 x = i < q->count ? q->elements[i].index : ~0u, y = j < a->count ? a->elements[j].index : ~0u;
     double qx = x <= y ? q->elements[i].value : 0, ay = y <= x ? a->elements[j].value : 0;
-    s += sparse_term(metric, qx, ay);
+    s += metric == METRIC_L2 ? (qx - ay) * (qx - ay) : __builtin_fabs(qx - ay);
     i += x <= y;
     j += y <= x;
   }

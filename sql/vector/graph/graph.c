@@ -623,6 +623,45 @@ EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
   RELEASE(g->lock);
 }
 
+enum { APART_CHOSEN = 2, ABOVE_MAX = 200 };
+
+static float own_distance(const Graph *g, Context *c, u32 slot) {
+  Query q;
+  from_stored(g, &q, slot, c->decode_at[1]);
+  return measure(g, &q, slot);
+}
+
+/* Whether its candidates are a cluster that the slot is not part of: one or two of them are nearer than it to all the others. */
+static int lies_apart(const Graph *g, Context *c, u32 slot, const i64 *near, u32 count) {
+  i64 chosen[APART_CHOSEN + 1];
+  if (count < g->ef_construction || choose(g, c, near, count, APART_CHOSEN + 1, 0, chosen) > APART_CHOSEN) return 0;
+  /* By the inner product a longer vector is nearer to all, wherever it lies. */
+  return (g->kind & 7) != METRIC_IP || own_distance(g, c, slot_of(near[0])) > 1.05f * own_distance(g, c, slot);
+}
+
+/*
+ * Candidates for a slot's links on a layer, ascending in NEAR. The first chunk of a new document finds only those of one other, which
+ * fill all places and may not even be the nearest: linked to them alone, the document would be an island. So such a slot comes down
+ * again with a broad beam, and also takes what it has found on the layer above, which is of many clusters.
+ */
+static u32 candidates(const Graph *g, Context *c, const Query *q, u32 slot, u32 n, u32 layer, u32 entry) {
+  i64 *near = AT(i64, c->near_at), above[ABOVE_MAX];
+  u32 ef = g->ef_construction, top = level(g, entry);
+  n = nearest(g, c, q, n, ef, layer, NO_SLOT);
+  if (layer == top || !lies_apart(g, c, slot, near, n)) return n;
+  i64 best = near[0];
+  near[0] = key(measure(g, q, entry), entry);
+  for (n = 1; top > layer; top--) n = nearest(g, c, q, n, ef < ABOVE_MAX ? ef : ABOVE_MAX, top, NO_SLOT);
+  u32 count = n, leads = best < near[0] && slot_of(best) != slot_of(near[0]);
+  __builtin_memcpy(above, near, count * sizeof(i64));
+  near[0] = best;
+  __builtin_memcpy(near + leads, above, count * sizeof(i64));
+  n = nearest(g, c, q, count + leads, ef, layer, NO_SLOT);
+  for (u32 i = 0; i < count; i++)
+    if (above[i] > near[n - 1]) near[n++] = above[i];
+  return n;
+}
+
 EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
   /* Linking that has failed is begun again: chained twice, a slot would close a circle. */
   if (role(g, slot) != ALONE) return;
@@ -649,7 +688,7 @@ EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
   i64 *near = AT(i64, c->near_at), *picks = AT(i64, c->picks_at);
   u32 picked[32];
   for (u32 layer = highest;; layer--) {
-    n = nearest(g, c, &q, n, g->ef_construction, layer, NO_SLOT);
+    n = candidates(g, c, &q, slot, n, layer, entry - 1);
     u32 original = layer == 0 ? original_among(g, &q, slot, near, n) : NO_SLOT;
     if (original != NO_SLOT) {
       chain(g, original, slot);
