@@ -81,6 +81,11 @@ test(
     const start = nodeStarter()
     const primary = await start('primary', '--mode', 'primary')
     await ask(primary, 'create table t (n int unique); insert into t values (1)')
+    await ask(
+      primary,
+      `create function writes() returns int language sql as 'insert into t values (-1) returning n';
+      create function hides() returns int stable language plpgsql as 'begin return writes(); end'`,
+    )
     const replica = await start('replica', '--mode', 'replica', ...following(primary))
     await waitForReplicas(primary, '1h')
     const refusal = (code: string) => expect.stringContaining(`E ERROR ${code}`)
@@ -100,6 +105,8 @@ test(
         expect(await run('update t set n = 2')).toContainEqual(refusal('40001'))
       }
       await run('reset default_transaction_isolation')
+      expect(await run('select hides()', 'delete from t where 1 / 0 = 1')).toContainEqual(refusal('22012'))
+      expect(await ask(primary, 'select n from t where n < 0')).toEqual([])
       for (const set of ['set transaction read only', 'set transaction_read_only = on'])
         expect(await run(set, 'delete from t')).toContainEqual(refusal('25006'))
       expect(

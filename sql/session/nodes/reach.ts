@@ -281,7 +281,8 @@ const isOwn = (name: string, catalog: Catalog | undefined, views?: ReadonlySet<s
   someCode(bodiesOf(name, catalog), catalog, (code) => {
     const own = views ?? relationsOf(catalog!).own
     return (
-      callsIn(code).some((each) => OWN_FUNCTIONS.test(each)) ||
+      // A replica would pass a write back, in a transaction apart from its pipeline's.
+      callsIn(code).some((each) => OWN_FUNCTIONS.test(each) || mayWrite(each, catalog)) ||
       wordsIn(code).some((word) => OWN_RELATIONS.test(word) || own.has(word))
     )
   })
