@@ -1,10 +1,10 @@
 /**
  * What a client that does not speak UTF-8 writes and reads: each text of a message is converted on its way in and out, by
- * its client_encoding (PostgreSQL manual, "Automatic Character Set Conversion"). Single-byte sets; UTF8 and SQL_ASCII pass
+ * its client_encoding (PostgreSQL manual, "Automatic Character Set Conversion"). UTF8 and SQL_ASCII pass
  * as they are, and nothing here is touched for them.
  */
 import { SqlError } from '../../sql/types/error.ts'
-import { decodeFrom, encodeTo, isSingleByte } from '../../sql/types/text/encodings.ts'
+import { decodeFrom, encodeTo, isConverted } from '../../sql/types/text/encodings.ts'
 import { MessageError } from './reader.ts'
 
 export interface ClientEncoding {
@@ -19,7 +19,7 @@ const known = new Map<string, ClientEncoding>()
 
 /** undefined: texts are UTF-8. */
 export function clientEncoding(name: string): ClientEncoding | undefined {
-  if (!isSingleByte(name)) return undefined
+  if (!isConverted(name)) return undefined
   let found = known.get(name)
   if (found === undefined) {
     found = {

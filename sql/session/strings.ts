@@ -2,11 +2,13 @@
  * How a session reads string constants: by standard_conforming_strings, backslash_quote and escape_string_warning. Every text of a
  * user's passes here before it is parsed or looked for in a cache, and goes on in standard form (sql/types/text/backslashes.ts).
  */
+
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { isStandard as isStandardBody } from '../catalog/print/routine-text.ts'
 import { type Notice, SqlError } from '../types/error.ts'
 import { type Standardized, standardized } from '../types/text/backslashes.ts'
+import { hidesAscii } from '../types/text/encodings.ts'
 import type { SessionSettings } from './settings/settings.ts'
 
 interface StringsHost {
@@ -59,8 +61,10 @@ export class Strings {
 
   /** undefined: it stays as it is. */
   #read(sql: string, isStandard = this.#session.settings.live.standardStrings): Standardized | undefined {
-    // safe_encoding allows it, for no client_encoding here has characters that end in a backslash's byte.
-    const { allowsEscapedQuote } = this.#session.settings.quick
+    const { settings } = this.#session
+    const allowsEscapedQuote = hidesAscii(settings.live.clientEncoding)
+      ? settings.get('backslash_quote') === 'on'
+      : settings.quick.allowsEscapedQuote
     return isStandard && allowsEscapedQuote ? undefined : standardized(sql, { isStandard, allowsEscapedQuote })
   }
 

@@ -2,7 +2,7 @@
 import type { CopyStmt, Node } from '@pgsql/types'
 import { type BindContext, errorAt, namesOf } from '../binder/binder.ts'
 import { notSupported, sqlError } from '../types/error.ts'
-import { encodingName, isSingleByte } from '../types/text/encodings.ts'
+import { encodingName, isConverted } from '../types/text/encodings.ts'
 
 export interface CopyOptions {
   readonly format: 'text' | 'csv' | 'binary' | 'parquet'
@@ -156,6 +156,6 @@ function encodingOf(b: BindContext, given: Given | undefined): string | undefine
   const name = encodingName(text)
   if (name === undefined)
     throw errorAt(b, '22023', 'argument to option "encoding" must be a valid encoding name', given.location)
-  if (name !== 'UTF8' && name !== 'SQL_ASCII' && !isSingleByte(name)) throw notSupported(`COPY with encoding ${text}`)
+  if (name !== 'UTF8' && name !== 'SQL_ASCII' && !isConverted(name)) throw notSupported(`COPY with encoding ${text}`)
   return name
 }

@@ -38,7 +38,7 @@ import { define, type UtilityCall } from '../session/utility.ts'
 import { createByteWriter } from '../types/bytes.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
-import { decodeFrom, encodeTo, isSingleByte } from '../types/text/encodings.ts'
+import { encodeTo, isConverted, piecewiseDecoder } from '../types/text/encodings.ts'
 import type { Row } from '../types/value.ts'
 import { type CopyOptions, copyOptions } from './copy-options.ts'
 import {
@@ -202,7 +202,7 @@ async function copyTo(
           session.typeContext,
         )
   const encoding = encodingOf(session, options)
-  const writer = encoding === undefined ? plain : encoded(plain, encoding)
+  const writer = encoding === undefined ? plain : encoded(plain, encoding, options)
   const portal = newPortal('', statement, parameters, [], prepared)
   let bytes = 0
   let rows = 0
@@ -229,11 +229,16 @@ const isText = ({ format }: CopyOptions): boolean => format === 'text' || format
 /** The character set that the data has to be converted from or to; undefined: it is UTF-8, or no text. */
 function encodingOf(session: Backend, options: CopyOptions): string | undefined {
   const name = options.encoding ?? session.settings.get('client_encoding')
-  return isText(options) && isSingleByte(name) ? name : undefined
+  return isText(options) && isConverted(name) ? name : undefined
 }
 
-function encoded(writer: CopyWriter, name: string): CopyWriter {
-  const convert = (bytes: Uint8Array): Uint8Array => encodeTo(Buffer.from(bytes).toString(), name)
+function encoded(writer: CopyWriter, name: string, { format }: CopyOptions): CopyWriter {
+  // It has the backslash's byte there.
+  const escapesYen = name === 'SJIS' && format === 'text'
+  const convert = (bytes: Uint8Array): Uint8Array => {
+    const text = Buffer.from(bytes).toString()
+    return encodeTo(escapesYen ? text.replaceAll('¥', '¥¥') : text, name)
+  }
   return {
     head: writer.head && convert(writer.head),
     row: (values) => convert(writer.row(values)),
@@ -446,14 +451,13 @@ async function copyFrom(
   }
   const loadChunks = async (): Promise<void> => {
     const read = rowSource(session, table, columns, described, options, notNull, forceNull)
+    const decode = encoding === undefined ? undefined : piecewiseDecoder(encoding)
     for (;;) {
       const { value, done } = await next()
       const chunk = done === true ? undefined : value
       if (bytes === 0 && chunk !== undefined) isUtf16 = isText(options) && beginsAsUtf16(chunk)
       bytes += chunk?.length ?? 0
-      // A character is one byte: a piece of the data ends where it may.
-      const text = encoding === undefined || chunk === undefined ? chunk : Buffer.from(decodeFrom(chunk, encoding))
-      for (const rows of read(text)) await insert(rows)
+      for (const rows of read(decode === undefined ? chunk : decode(chunk))) await insert(rows)
       if (done === true) break
     }
   }

@@ -11,7 +11,7 @@ import { type SqlError, sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { type Printer, printerOf } from '../types/printers.ts'
 import { badSequence, badSequenceAt, cutCharacterBytes } from '../types/text/chars.ts'
-import { encodeTo, isSingleByte } from '../types/text/encodings.ts'
+import { encodeTo, isConverted } from '../types/text/encodings.ts'
 import { doubled } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
@@ -508,7 +508,7 @@ function binaryWriter(types: readonly Type[], context: TypeContext): CopyWriter 
   const to = createByteWriter()
   // Texts are the client's here too; COPY's own ENCODING is of no account.
   const { clientEncoding } = context.settings
-  if (isSingleByte(clientEncoding)) to.encode = (text) => encodeTo(text, clientEncoding)
+  if (isConverted(clientEncoding)) to.encode = (text) => encodeTo(text, clientEncoding)
   // PostgreSQL sends the signature with the first row, or with the end: readers take a message for a row.
   const signature = Buffer.concat([SIGNATURE, Buffer.alloc(8)])
   let isFirst = true

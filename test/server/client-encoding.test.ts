@@ -104,5 +104,23 @@ test('another set from one statement to the next', async () => {
   expect(await ask('select chr(1078)')).toEqual(['T chr', 'D \xd6', 'C SELECT 1'])
   await ask('set client_encoding = utf8')
   expect(await ask('select chr(233)')).toEqual(['T chr', 'D Ã©', 'C SELECT 1'])
-  expect((await ask('set client_encoding = sjis'))[0]).toContain('C0A000')
+  expect((await ask('set client_encoding = johab'))[0]).toContain('C0A000')
+})
+
+test('characters whose second byte is a backslash', async () => {
+  const table = '\x95\\'
+  await ask('set client_encoding = sjis')
+  await ask(`create table ${table} (a text)`)
+  const copy = (data: string) => {
+    const bytes = [...data].map((byte) => message('d', latin1(byte)))
+    client.send(message('Q', latin1(`copy ${table} from stdin\0`)), ...bytes, copyDone)
+    return answers()
+  }
+  expect(await copy(`${table}n\xb1\n`)).toContain('C COPY 1')
+  expect(await copy('a\n\x95')).toContain('E C22021 Minvalid byte sequence for encoding "SJIS": 0x95')
+  expect(await ask(`select ascii(a), a = E'${table}n\xb1' from ${table}`)).toContain('D 34920|t')
+  expect(await ask(`copy (select a || chr(165) from ${table}) to stdout`)).toContain(`d ${table}n\xb1\\\\\n`)
+  expect((await ask("select E'\\''"))[0]).toContain('C22P06')
+  await ask('set backslash_quote = true')
+  expect(await ask("select E'\\''")).toContain("D '")
 })

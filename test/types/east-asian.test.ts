@@ -15,6 +15,8 @@ test.each([
   ['EUC_CN', 'edad0d059980aedb6f3f727b1da33a77'],
   ['EUC_KR', 'e94257a0928f50672a80b2964f7e6a9a'],
   ['GBK', '5e09431573351e9e2a160b18d5fb3522'],
+  ['UHC', '36d4b518cf7b1c1a01b102261dabbfcc'],
+  ['BIG5', '0352ee9cc2129284e2324d3f92c03d8a'],
 ])('%s has the characters that it has in PostgreSQL', (name, digest) => {
   expect(
     createHash('md5')
@@ -31,5 +33,5 @@ test('bytes of a wrong form, and characters that a set lacks', () => {
   expect(read('a141', 'EUC_KR')).toThrow('invalid byte sequence for encoding "EUC_KR": 0xa1 0x41')
   expect(read('f040', 'SJIS')).toThrow('sequence 0xf0 0x40 in encoding "SJIS" has no equivalent in encoding "UTF8"')
   expect(() => encodeTo('😀', 'GBK')).toThrow('0xf0 0x9f 0x98 0x80 in encoding "UTF8" has no equivalent')
-  expect(() => encodeTo('a', 'BIG5')).toThrow('conversion of encoding "BIG5" is not supported')
+  expect(() => encodeTo('a', 'JOHAB')).toThrow('conversion of encoding "JOHAB" is not supported')
 })

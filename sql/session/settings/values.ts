@@ -5,7 +5,7 @@ import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } fro
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'
 import type { Settings } from '../../types/settings.ts'
-import { encodingName, isSingleByte } from '../../types/text/encodings.ts'
+import { encodingName, isConverted } from '../../types/text/encodings.ts'
 import { checkHoldTime, HOLD_SAGAS_BEFORE } from './cluster.ts'
 import type { SettingDefinition } from './definitions.ts'
 import { DISABLED_RULES, rulesIn } from './planner.ts'
@@ -146,9 +146,9 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
   client_encoding: (value) => {
     const name = encodingName(value.replace(/^'|'$/g, ''))
     if (name === undefined) throw sqlError('22023', `invalid value for parameter "client_encoding": "${value}"`)
-    if (name !== 'UTF8' && name !== 'SQL_ASCII' && !isSingleByte(name))
+    if (name !== 'UTF8' && name !== 'SQL_ASCII' && !isConverted(name))
       throw sqlError('0A000', `client_encoding ${value} is not supported`, {
-        hint: 'Use UTF8, SQL_ASCII or a set of one byte a character.',
+        hint: 'Use UTF8.',
       })
     return name
   },

@@ -24,12 +24,32 @@ interface Description extends Pick<EastAsianSet, 'length' | 'isValid'> {
   readonly without?: readonly Range[]
   /** From a code on, the characters that the platform lacks or reads otherwise. */
   readonly others?: readonly (readonly [number, string])[]
+  /** More of those, which follow a rule. */
+  more?(known: ReadonlySet<string>): Iterable<readonly [number, string]>
   /** Characters that are written as a code which is read as another one. */
   readonly written?: Readonly<Record<string, number>>
 }
 
 const within = (n: number, first: number, last: number): boolean => n >= first && n <= last
 const isEucPair = (code: number): boolean => within(code >> 8, 0xa1, 0xfe) && within(code & 0xff, 0xa1, 0xfe)
+const isAnyPair = (code: number): boolean => (code & 0xff) !== 0 && code !== 0x8d20
+
+function through(first: string, last: string): string {
+  const from = first.charCodeAt(0)
+  return Array.from({ length: last.charCodeAt(0) - from + 1 }, (_, i) => String.fromCharCode(from + i)).join('')
+}
+
+/** The syllables that EUC_KR lacks take the codes that it leaves free, both in order. */
+function* otherSyllables(known: ReadonlySet<string>): Iterable<readonly [number, string]> {
+  const isFree = (code: number, last = code & 0xff): boolean =>
+    !isEucPair(code) && (within(last, 0x41, 0x5a) || within(last, 0x61, 0x7a) || within(last, 0x81, 0xfe))
+  let code = 0x8100
+  for (const syllable of through('가', '힣')) {
+    if (known.has(syllable)) continue
+    while (!isFree(code)) code++
+    yield [code++, syllable]
+  }
+}
 
 /** IBM's additions that JIS X 0212 lacks. */
 const IBM_CHARACTERS =
@@ -89,7 +109,7 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
   GBK: {
     label: 'gbk',
     length: () => 2,
-    isValid: (code) => (code & 0xff) !== 0 && code !== 0x8d20,
+    isValid: isAnyPair,
     codes: [[0x8140, 0xfefe]],
     written: { '€': 0x80 },
   },
@@ -100,12 +120,48 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
     codes: [[0xa1a1, 0xfefe]],
     others: [[0xa2e6, '€®㉾']],
   },
+  UHC: {
+    label: 'euc-kr',
+    length: () => 2,
+    isValid: isAnyPair,
+    codes: [[0x8141, 0xfefe]],
+    others: [
+      [0xa2e6, '€®㉾'],
+      [0xc9a1, through('\ue000', '\ue05d')],
+      [0xfea1, through('\ue05e', '\ue0bb')],
+    ],
+    more: otherSyllables,
+  },
+  BIG5: {
+    label: 'big5',
+    length: () => 2,
+    isValid: isAnyPair,
+    codes: [[0xa140, 0xf9dc]],
+    without: [[0xa3e1, 0xa3e1]],
+    others: [
+      [0xa145, '•'],
+      [0xa14e, '､'],
+      [0xa1c2, '‾'],
+      [0xa1e3, '∼'],
+      [0xa1f2, '♁☉'],
+      [0xa241, '／＼'],
+      [0xa244, '¥'],
+      [0xa246, '¢£'],
+      ...[0xa15a, 0xa1c3, 0xa1c5, 0xa1fe, 0xa240, 0xa2cc, 0xa2ce].map((code) => [code, '\ufffd'] as const),
+      [0xc6a1, `ヾゝゞ々${through('ぁ', 'ん')}${through('ァ', 'ェ')}`],
+      [0xc740, through('エ', 'ユ')],
+      [0xc7a1, `${through('ョ', 'ヶ')}ДЕЁЖЗИЙКЛМ${through('У', 'е')}ё${through('ж', 'я')}`],
+      [0xc7e9, through('①', '⑩') + through('⑴', '⑽')],
+    ],
+  },
 }
 
 /** Not the mark for what is unknown, nor one for private use. */
 const ONE_CHARACTER = /^[^\ufffd\ue000-\uf8ff]$/
 
 const sets = new Map<string, EastAsianSet>()
+
+export const isEastAsian = (name: string): boolean => name in DESCRIPTIONS
 
 /** By PostgreSQL's name; undefined for all others. */
 export function eastAsianSet(name: string): EastAsianSet | undefined {
@@ -117,7 +173,16 @@ export function eastAsianSet(name: string): EastAsianSet | undefined {
 export const bytesOfCode = (code: number): number[] =>
   code > 0xffff ? [code >> 16, (code >> 8) & 0xff, code & 0xff] : code > 0xff ? [code >> 8, code & 0xff] : [code]
 
-function made({ label, length, isValid, codes, without = [], others = [], written = {} }: Description): EastAsianSet {
+function made({
+  label,
+  length,
+  isValid,
+  codes,
+  without = [],
+  others = [],
+  more,
+  written = {},
+}: Description): EastAsianSet {
   const decoder = new TextDecoder(label)
   const toText = new Map<number, string>()
   for (const [first, last] of codes) {
@@ -129,6 +194,7 @@ function made({ label, length, isValid, codes, without = [], others = [], writte
     }
   }
   for (const [first, text] of others) for (let i = 0; i < text.length; i++) toText.set(first + i, text[i]!)
+  for (const [code, text] of more?.(new Set(toText.values())) ?? []) toText.set(code, text)
   const toCode = new Map(Object.entries(written))
   for (const [code, text] of toText) if (!toCode.has(text)) toCode.set(text, code)
   return { length, isValid, toText, toCode }

@@ -8,7 +8,7 @@ import { entryOf } from '../entry.ts'
 import { notSupported, sqlError } from '../error.ts'
 import type { TypeContext } from '../type.ts'
 import { decodeUtf8, hexOfBytes, utf8 } from './chars.ts'
-import { bytesOfCode, type EastAsianSet, eastAsianSet } from './east-asian.ts'
+import { bytesOfCode, type EastAsianSet, eastAsianSet, isEastAsian } from './east-asian.ts'
 import { unitsText } from './long.ts'
 
 /** In the order of their numbers. */
@@ -97,9 +97,15 @@ const LABELS: Readonly<Record<string, string>> = {
 /** 0x80 to 0x9f of windows-1252, which the platform decodes as Latin 1; ? where there is none. */
 const WIN1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ'
 
-/** Sets of one byte a character, other than ASCII: those that clients and COPY may use. */
+/** Sets of one byte a character, other than ASCII. */
 export const isSingleByte = (name: string): boolean =>
   name in LABELS || name === 'LATIN1' || name === 'LATIN5' || name === 'LATIN10' || name === 'WIN1252'
+
+/** Those that clients and COPY may use, beside UTF8 and SQL_ASCII. */
+export const isConverted = (name: string): boolean => isSingleByte(name) || isEastAsian(name)
+
+/** A later byte of a character may look like ASCII, so a client that escapes byte by byte goes wrong. */
+export const hidesAscii = (name: string): boolean => name !== 'UTF8' && NAMES.indexOf(name) >= NAMES.indexOf('SJIS')
 
 /** Where LATIN5 is not LATIN1. The platform decodes it as windows-1254, which has more. */
 const LATIN5: Readonly<Record<number, string>> = {
@@ -165,6 +171,27 @@ export function decodeFrom(bytes: Uint8Array, name: string): string {
     out[i] = c.charCodeAt(0)
   }
   return unitsText(out)
+}
+
+/** To UTF-8, for pieces that may end inside of a character. undefined: there are no more. */
+export function piecewiseDecoder(name: string): (piece: Buffer | undefined) => Buffer | undefined {
+  const set = eastAsianSet(name)
+  let rest = Buffer.alloc(0)
+  return (piece) => {
+    if (piece === undefined) return void decodeFrom(rest, name)
+    const bytes = rest.length === 0 ? piece : Buffer.concat([rest, piece])
+    const end = set === undefined ? bytes.length : endOfWhole(bytes, set)
+    rest = Buffer.from(bytes.subarray(end))
+    return Buffer.from(decodeFrom(bytes.subarray(0, end), name))
+  }
+}
+
+function endOfWhole(bytes: Uint8Array, set: EastAsianSet): number {
+  for (let at = 0, next = 0; at < bytes.length; at = next) {
+    next = at + (bytes[at]! < 0x80 ? 1 : set.length(bytes[at]!))
+    if (next > bytes.length) return at
+  }
+  return bytes.length
 }
 
 /** As in PostgreSQL, bytes of a wrong form are told first, wherever they stand. */
