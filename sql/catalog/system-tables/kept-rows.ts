@@ -15,7 +15,7 @@ import type { CatalogView } from '../store/view.ts'
 
 interface Run {
   /** Of its descriptors. */
-  readonly oids: readonly Oid[]
+  oids: readonly Oid[]
   readonly isQuoted: boolean
   readonly made: readonly Row[]
   readonly holdsUnder: (catalog: Catalog) => boolean
@@ -60,6 +60,8 @@ export function* keptRows(
       run = { oids, isQuoted: quotesAll(), ...catalog.watching(() => oids.flatMap((oid) => [...rowsOf(oid)])) }
       runs.set(oids[0]!, run)
     }
+    // The next look compares by identity.
+    run.oids = oids
     yield run.made
   }
 }

@@ -29,14 +29,13 @@ export function withoutUnusedJoins({ shared: { catalog, applies } }: Level, quer
   const visit = (item: FromItem): FromItem => {
     if (item.kind === 'relation') return item
     const [kept, padded] = item.type === 'right' ? [item.right, item.left] : [item.left, item.right]
-    const at = item.type === 'left' || item.type === 'right' ? onlyRelation(padded) : undefined
+    const places = item.type === 'left' || item.type === 'right' ? innerRelations(padded) : undefined
     if (
-      at !== undefined &&
-      !read.has(at) &&
-      isUnique(catalog, relations[at]!, equatedColumns(catalog, item.on, at)) &&
-      isRepeatable(catalog, [item.on, padded, relations[at]])
+      places?.every((at) => !read.has(at)) === true &&
+      areUnique(catalog, relations, places, [...conjuncts(item.on), ...conditionsOf(padded)]) &&
+      isRepeatable(catalog, [item.on, padded, ...places.map((at) => relations[at])])
     ) {
-      relations[at] = emptied(relations[at]!)
+      for (const at of places) relations[at] = emptied(relations[at]!)
       return visit(kept)
     }
     if (item.on !== undefined) for (const each of relationsIn(item.on)) read.add(each)
@@ -53,18 +52,66 @@ export function onlyRelation(item: FromItem): number | undefined {
   return item.right.kind === 'relation' && item.right.relation === NO_RELATION ? onlyRelation(item.left) : undefined
 }
 
-/** By their numbers: the relation's columns that must equal a value from elsewhere, with the comparison that says so. */
-function equatedColumns(catalog: Catalog, on: Expression | undefined, at: number): Map<number, Call> {
+/** undefined: not all of its joins are inner ones. */
+function innerRelations(item: FromItem): readonly number[] | undefined {
+  const only = onlyRelation(item)
+  if (only !== undefined) return [only]
+  if (item.kind === 'relation' || item.type !== 'inner') return undefined
+  const left = innerRelations(item.left)
+  const right = item.right.kind === 'relation' && item.right.relation === NO_RELATION ? [] : innerRelations(item.right)
+  return left && right && [...left, ...right]
+}
+
+const conditionsOf = (item: FromItem): readonly Expression[] =>
+  item.kind === 'join' && item.type === 'inner'
+    ? [...conjuncts(item.on), ...conditionsOf(item.left), ...conditionsOf(item.right)]
+    : []
+
+/** One after the other has one row at most, given those before it. */
+function areUnique(
+  catalog: Catalog,
+  relations: readonly Relation[],
+  places: readonly number[],
+  conditions: readonly Expression[],
+): boolean {
+  const next = places.find(
+    (at) =>
+      // A subquery may read the others.
+      (places.length === 1 || relations[at]!.kind === 'table') &&
+      isUnique(catalog, relations[at]!, equatedColumns(catalog, conditions, at, places)),
+  )
+  const rest = places.filter((at) => at !== next)
+  return next !== undefined && (rest.length === 0 || areUnique(catalog, relations, rest, conditions))
+}
+
+/** By their numbers: the relation's columns that must equal a value that is of none of `open`, with the comparison that says so. */
+function equatedColumns(
+  catalog: Catalog,
+  conditions: readonly Expression[],
+  at: number,
+  open: readonly number[],
+): Map<number, Call> {
   const columns = new Map<number, Call>()
-  for (const e of conjuncts(on)) {
+  for (const e of conditions) {
     if (e.kind !== 'call' || e.operator === undefined || !isByValue(catalog.operator(e.operator))) continue
     if (catalog.btreeStrategy(e.operator)?.strategy !== 3) continue
     const [own, other] = relationsIn(e.args[0]!).has(at) ? e.args : e.args.toReversed()
     const column = withoutTextLabel(own!)
-    if (column.kind !== 'var' || column.level !== 0 || column.relation !== at || relationsIn(other!).has(at)) continue
+    if (column.kind !== 'var' || column.level !== 0 || column.relation !== at) continue
+    if (open.some((each) => relationsIn(other!).has(each))) continue
     if (isComparable(own!.type, other!.type)) columns.set(column.column, e)
   }
   return columns
+}
+
+/** By their numbers, the oids and column numbers that tell the rows of the system tables apart which views join for those who might ask. */
+const SYSTEM_KEYS: Readonly<Record<string, readonly number[]>> = {
+  pg_attrdef: [2, 3],
+  pg_class: [1],
+  pg_collation: [1],
+  pg_namespace: [1],
+  pg_tablespace: [1],
+  pg_type: [1],
 }
 
 function isUnique(catalog: Catalog, relation: Relation, equated: ReadonlyMap<number, Call>): boolean {
@@ -74,7 +121,9 @@ function isUnique(catalog: Catalog, relation: Relation, equated: ReadonlyMap<num
     return keysOf(relation.query)?.every(isEquated) === true
   }
   const table = relation.kind === 'table' ? catalog.relation(relation.oid) : undefined
-  if (relation.kind !== 'table' || table === undefined || table.virtual === true) return false
+  if (relation.kind !== 'table' || table === undefined) return false
+  if (table.virtual === true)
+    return table.sequence === undefined && SYSTEM_KEYS[table.name]?.every((column) => equated.has(column)) === true
   // An index does not hold for the rows of those that inherit from its table.
   if (!relation.only && table.partitioning === undefined && catalog.children(table.oid).length > 0) return false
   return indexesByKey(catalog, table).some(({ index }) => {

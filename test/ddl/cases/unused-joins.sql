@@ -1,0 +1,14 @@
+CREATE TABLE t (id int PRIMARY KEY, k int);
+INSERT INTO t VALUES (1, 1), (2, 1), (3, 2), (4, NULL);
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.k) ON b.id = a.k;
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN t c ON c.k = b.id) ON b.id = a.k;
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.k) ON c.id = a.k;
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.id) ON true;
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.id) ON b.id = (SELECT c.id);
+SELECT count(*) FROM t a LEFT JOIN (t b RIGHT JOIN t c ON c.id = b.k AND b.id = 1) ON true;
+SELECT count(*) FROM t a LEFT JOIN (t b JOIN LATERAL (SELECT max(b.id + 0 * t.id) AS id FROM t) c ON c.id = b.id) ON true;
+SELECT count(c.id) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.k) ON b.id = a.k;
+SELECT count(d.id) FROM t a LEFT JOIN (t b JOIN t c ON c.id = b.k) ON b.id = a.k LEFT JOIN t d ON d.k = c.id;
+ALTER TABLE t ALTER id SET DEFAULT 1, ALTER k SET DEFAULT 2;
+SELECT count(*) FROM pg_class c LEFT JOIN pg_attrdef d ON d.adrelid = c.oid WHERE relname = 't';
+SELECT count(*) FROM pg_class c LEFT JOIN pg_attrdef d ON d.adrelid = c.oid AND adnum = 1 WHERE relname = 't';
