@@ -14,7 +14,7 @@ import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
-import { changesAfter } from './changes.ts'
+import { changesAfter, lastMoment } from './changes.ts'
 import { endOf } from './locate.ts'
 
 /** In a target that is there: where it is put together, before the process's number. */
@@ -33,7 +33,7 @@ export async function verifyBackup(
   archive: Archive,
   name: string | undefined,
   progress: Progress = QUIET,
-): Promise<Checked & { readonly reach: Timestamp | undefined; readonly reachMs: number | undefined }> {
+): Promise<Verified> {
   const found = await archive.read(name)
   let bytes = 0
   progress.begin(
@@ -45,11 +45,21 @@ export async function verifyBackup(
   // The changes that follow it are checked as they are read.
   const { store, after } = found.backup
   const from = after === undefined ? undefined : timestamp(after)
+  // First, since more may be coming.
+  const last = from && (await lastMoment(archive.folder, store))
   const end =
     from === undefined
       ? undefined
       : await endOf(changesAfter(archive.folder, store, from, timestamp(Number.MAX_SAFE_INTEGER)), from)
-  return { name: found.name, files: found.backup.files.length, bytes, reach: end?.upTo, reachMs: end?.toMs }
+  const hasGap = last !== undefined && last > (end?.upTo ?? from!)
+  return { name: found.name, files: found.backup.files.length, bytes, reach: end?.upTo, reachMs: end?.toMs, hasGap }
+}
+
+interface Verified extends Checked {
+  readonly reach: Timestamp | undefined
+  readonly reachMs: number | undefined
+  /** There are later changes than those that it reaches. */
+  readonly hasGap: boolean
 }
 
 /** `finish`: what else is done in the folder before it is moved to its place. */

@@ -188,3 +188,14 @@ test('a copy goes on with its own store, but not with an older state of it', asy
   expect(await (await open(engine)).readChanges('copy', upTo)).toBeDefined()
   expect(await (await open(older)).readChanges('copy', upTo)).toBeUndefined()
 })
+
+test('verify tells of changes behind a missing file', async () => {
+  const paths = [await keep([1, 2, 'a']), await keep([2, 3, 'b']), await keep([3, 4, 'c'])]
+  const backups = new Archive(archive)
+  await backups.write({ taken: new Date(0).toISOString(), server: '', store: 'store', after: STEP, files: [] })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 4 * STEP, hasGap: false })
+  rmSync(paths[1]!)
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 2 * STEP, hasGap: true })
+  rmSync(paths[0]!)
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ hasGap: true })
+})
