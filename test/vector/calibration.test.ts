@@ -99,6 +99,19 @@ describe('a calibration', () => {
     graph.close()
   })
 
+  test('is careful before it has measured, and of a graph that has outgrown it', async () => {
+    const calibration = new Calibration()
+    const efforts = () => [4000, 20_000, 1e6].map((slots) => calibration.effortFor(0.95, 10, 1, slots))
+    expect(efforts()).toEqual([200, 1000, 1280])
+    const chance = random(1)
+    const graph = await graphOf(
+      'l2',
+      Array.from({ length: 2000 }, () => Float32Array.of(chance(), chance())),
+    )
+    await calibration.run(graph, graph.slots, () => false)
+    expect(efforts()).toEqual([10, 1000, 1280])
+  })
+
   test('knows where no effort is enough: clusters that no link joins', async () => {
     const chance = random(5)
     const gauss = () => Math.sqrt(-2 * Math.log(chance())) * Math.cos(2 * Math.PI * chance())

@@ -2,9 +2,11 @@
  * How far a search goes: as somebody has set it (hnsw.ef_search, ivfflat.probes), else as far as the index's own
  * calibration says is needed for alopex.min_recall.
  */
+
 import { vectorIndexSpec } from '../../access/vector-spec.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { WALKED } from '../../vector/live/calibration.ts'
 import type { VectorSettings } from '../../vector/settings.ts'
 import type { VectorIndex, VectorIndexes } from '../../vector/vector-index.ts'
 
@@ -25,8 +27,6 @@ const UNLIMITED = 200
 const AT_A_TIME = { least: 10, room: 2.5 }
 /** Of what a search may miss, the part for one with a filter: what is left lies further apart (100,000 words, 50 and 10 % matching). */
 const FILTERED = 0.8
-/** Entries that are measured one after the other while a walk looks at what it keeps a candidate for: measured, 2,000 to 100,000. */
-const WALKED = 20
 /** Candidates of a quantized graph until it has measured itself: its codes may say next to nothing of the distances. */
 const UNMEASURED = 10_000
 

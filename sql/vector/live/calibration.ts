@@ -53,7 +53,11 @@ const BEHIND = 1.5
 const SLOTS_MIN = 200
 /** A recall that is missed by more is not reached by twice the effort. */
 const FAR = 0.1
-/** Before anything was measured: as in 100,000 word vectors. */
+/** Entries that are measured one after the other while a walk looks at what it keeps a candidate for: measured, 2,000 to 100,000. */
+export const WALKED = 20
+/** What was measured says nothing of a graph that is so many times as large. */
+export const OUTGROWN = 2
+/** Before anything was measured, at least: as in 100,000 word vectors. */
 const ASSUMED: readonly CalibrationRow[] = [
   { share: 1, depth: NEAR, effort: 60, recall: 0.9, error: 0 },
   { share: 1, depth: NEAR, effort: 130, recall: 0.95, error: 0 },
@@ -148,7 +152,10 @@ export class Calibration {
     // Somebody's odd queries do not make scans of everybody's.
     const most = EFFORTS.at(-1)! + ROOM * Math.max(0, limit - NEAR)
     const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? most, most)
-    return Math.ceil(Math.max(limit, stored, asked ?? 0))
+    // After a build or a load nothing is known yet, and whoever tries an index does so just then.
+    const isUnknown = this.#table.length === 0 || (this.slots > 0 && slots > this.slots * OUTGROWN)
+    const careful = isUnknown ? Math.min(slots / WALKED, most) : 0
+    return Math.ceil(Math.max(limit, stored, asked ?? 0, careful))
   }
 }
 

@@ -38,7 +38,7 @@ import type {
 } from '../vector-index.ts'
 import { Audit } from './audit.ts'
 import { Backlog } from './backlog.ts'
-import { Calibration } from './calibration.ts'
+import { Calibration, OUTGROWN } from './calibration.ts'
 import { type CheckpointFile, readCheckpoint, writeCheckpoint } from './checkpoint.ts'
 import { type GraphElements, graphElements } from './elements.ts'
 import { EntriesJudge, graphJudge, type Judge } from './judge.ts'
@@ -61,7 +61,7 @@ const REBUILD_AGAIN = 1.5
 const CHECKPOINT_CHANGES = 5000
 const CHECKPOINT_SHARE = 0.1
 /** When there are so many times as many slots. A changed vector is a new one. */
-const MEASURED_AGAIN = { atOnce: 2, inSpareTime: 1.03 }
+const MEASURED_AGAIN = { atOnce: OUTGROWN, inSpareTime: 1.03 }
 /** What a segment can hold. */
 const BYTES_MAX = 4 * 2 ** 30
 /** When slots of a transaction that builds were created: it has no timestamp yet, and nobody who sees them is older. */
