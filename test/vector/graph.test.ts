@@ -1,5 +1,6 @@
 /** The graph with real threads, at its limits, and through a checkpoint. */
 
+import { execFileSync } from 'node:child_process'
 import { crc32 } from 'node:zlib'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CheckpointError } from '../../sql/vector/graph/checkpoint.ts'
@@ -328,4 +329,9 @@ test('products of sparse vectors of any lengths', async () => {
     for (const [i, slot] of slots.entries())
       expect(distances[i]).toBeCloseTo(plainDistance(spec, query, stored.get(slot)!))
   }
+})
+
+test('a program does not end while it waits for its pool to close', { timeout: 120_000 }, () => {
+  const program = new URL('closing-pool.ts', import.meta.url).pathname
+  expect(execFileSync(process.execPath, ['--import', 'tsx', program], { encoding: 'utf8' })).toBe('closed\n')
 })

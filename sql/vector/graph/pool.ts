@@ -112,7 +112,8 @@ export class GraphPool {
     worker.on('message', ({ id, result, error }: Answer) => {
       const task = waiting.get(id)
       waiting.delete(id)
-      if (waiting.size === 0) worker.unref()
+      // `close` waits for its end, and the process must too.
+      if (waiting.size === 0 && !this.#closed) worker.unref()
       if (error !== undefined) task?.reject(error)
       else task?.resolve(result)
     })
