@@ -185,8 +185,13 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   IOStatus Synced(IOStatus status) {
     syncs_++;
     state_->progress.fetch_add(1, std::memory_order_relaxed);
-    // CURRENT names a new one only after its first sync.
-    if (status.ok() && is_manifest_ && syncs_ > 1) NoteSynced(name_, size_);
+    if (status.ok() && is_manifest_) {
+      std::lock_guard<std::mutex> lock(state_->noting);
+      state_->manifest = name_;
+      state_->manifest_bytes = size_;
+      // CURRENT names a new one only after its first sync.
+      if (syncs_ > 1) NoteSynced(name_, size_);
+    }
     if (status.ok()) return status;
     state_->sync_failed = true;
     return IOStatus::IOError(status.ToString());  // whatever the reason: it does not pass
@@ -201,6 +206,13 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
   std::atomic<uint64_t> syncs_{0};  // a flush syncs logs too, in its own thread
   uint64_t syncs_seen_ = 0, small_syncs_ = 0, synced_size_ = 0, zeros_end_ = 0;
 };
+
+void Files::Opened(const std::string& folder) {
+  std::lock_guard<std::mutex> lock(state_->noting);
+  std::string current;
+  const bool is_read = rocksdb::ReadFileToString(this, folder + "/CURRENT", &current).ok();
+  if (is_read && folder + "/" + current == state_->manifest + "\n") NoteSynced(state_->manifest, state_->manifest_bytes);
+}
 
 IOStatus Files::NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                 std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) {

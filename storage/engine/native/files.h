@@ -53,6 +53,8 @@ class Files final : public rocksdb::FileSystemWrapper {
     state_->will_sync.store(will_sync, std::memory_order_relaxed);
     state_->group.fetch_add(1, std::memory_order_relaxed);
   }
+  // Notes the MANIFEST that the opening has written (folder.h).
+  void Opened(const std::string& folder);
   // Whether the newest log has failed: nothing may be written before there is another.
   bool LogFailed() const { return state_->log_failed.load(); }
   // Whether an fsync failed: then nobody knows what is on disk, and nothing is ever written again.
@@ -94,6 +96,10 @@ class Files final : public rocksdb::FileSystemWrapper {
     void CompactionFailed();
     bool CompactionMayWrite(const std::string& name);
     bool Lend(uint64_t bytes);
+
+    std::mutex noting;
+    std::string manifest;  // guarded by noting: the one that was last synced, and how far
+    uint64_t manifest_bytes = 0;
 
     std::mutex compactions;
     uint64_t free_wanted = 0;  // guarded by compactions; 0: not known yet

@@ -316,6 +316,7 @@ Status Store::OpenDatabase() {
       seen.max_total_wal_size != kLogBytesMax || seen.max_background_jobs != 2) {
     return Status::InvalidArgument("RocksDB's headers and library do not agree: rebuild the native engine");
   }
+  files_->Opened(options_.path);
   CountMemory();
   files_->reserve()->Hold(in_memory_ + kReserve);  // where there is no room, the first write hears of it
   // The files of loads that a crash interrupted.
