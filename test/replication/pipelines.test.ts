@@ -1,6 +1,6 @@
 /** A pipeline that begins on a replica and goes on on the primary is one transaction. The primary's own session says what is right. */
 import { expect, test } from 'vitest'
-import { bind, execute, flush, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import { bind, execute, flush, message, parse, query, RawClient, sync } from '../server/raw-client.ts'
 import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -84,6 +84,7 @@ test(
     await ask(
       primary,
       `create function writes() returns int language sql as 'insert into t values (-1) returning n';
+      create function opens(c refcursor) returns refcursor stable language plpgsql as 'begin open c for select 7; return c; end';
       create function hides() returns int stable language plpgsql as 'begin return writes(); end'`,
     )
     const replica = await start('replica', '--mode', 'replica', ...following(primary))
@@ -105,6 +106,7 @@ test(
         expect(await run('update t set n = 2')).toContainEqual(refusal('40001'))
       }
       await run('reset default_transaction_isolation')
+      expect(await run("select opens('c')", 'fetch c')).toContain('D 7')
       expect(await run('select hides()', 'delete from t where 1 / 0 = 1')).toContainEqual(refusal('22012'))
       expect(await ask(primary, 'select n from t where n < 0')).toEqual([])
       for (const set of ['set transaction read only', 'set transaction_read_only = on'])
@@ -124,3 +126,23 @@ test(
   },
   LIMIT_MS,
 )
+
+test('a statement keeps its name and meaning in an encoding that hides backslashes', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const primary = await start('primary', '--mode', 'primary')
+  const client = await open(await start('replica', '--mode', 'replica', ...following(primary)), 'postgres')
+  const raw = (type: string, text: string) => message(type, Buffer.from(text, 'latin1'))
+  const name = '\x95\\n'
+  await answer(client, query('set client_encoding = sjis'))
+  for (let round = 0; round < 2; round++) {
+    await answer(client, query('set standard_conforming_strings = on'))
+    await answer(client, raw('P', `${name}\0select length('${name}\\x')\0\0\0`), sync)
+    for (const sql of ['set standard_conforming_strings = off', 'begin']) await answer(client, query(sql))
+    expect(await answer(client, raw('B', `\0${name}\0\0\0\0\0\0\0`), execute(), sync)).toContain('D 4')
+    await answer(client, query('commit'))
+    await answer(client, raw('C', `S${name}\0`), sync)
+  }
+  client.close()
+})

@@ -129,6 +129,8 @@ export class Relay {
   #hasPassedOn = false
   /** What the session there has been set to. */
   #settings = ''
+  /** They were sent when this node answered nothing itself any more. As a replica it may have answered a SET since. */
+  #areSettingsFinal = false
   #token: string | undefined
   #discards = 0
   #isPassing = false
@@ -178,6 +180,7 @@ export class Relay {
     this.statements = new RelayedStatements(host.session, passage, {
       doubts: this.#doubts,
       batch: () => this.#batch,
+      encode: (text) => Buffer.from(host.output.encode?.(text) ?? text),
       write: (bytes) => this.#trunk!.write(bytes),
     })
     passage.isRepeatedAfter = (error) => this.#try?.isRepeatedAfter(error) === true
@@ -301,7 +304,7 @@ export class Relay {
   #pass(frame: Frame): MaybePromise<boolean> {
     if (this.#host.session.transactionStatus === 'T') return this.#moveBlock(false).then(() => this.#send(frame))
     // A session that answers nothing itself has no new settings to tell of.
-    if (this.#passage.passesAll && this.#line !== undefined && this.#settings !== '' && !this.#isInBatch) {
+    if (this.#areSettingsFinal && this.#line !== undefined && this.#settings !== '' && !this.#isInBatch) {
       this.#isPassing = this.#hasPassedOn = true
       this.#passage.leave()
       return this.#send(frame)
@@ -501,7 +504,7 @@ export class Relay {
       await this.#host.session.sync(this.#host.sink)
       this.#throwIfLost()
     }
-    const { settings, token, discards } = this.#passage
+    const { settings, token, discards, passesAll } = this.#passage
     const asked: string[] = []
     if (discards !== this.#discards) asked.push('discard sequences')
     if (settings !== this.#settings) asked.push(settings)
@@ -513,6 +516,7 @@ export class Relay {
       return false
     }
     this.#settings = settings
+    this.#areSettingsFinal = passesAll
     this.#token = token
     this.#discards = discards
     return true

@@ -34,6 +34,8 @@ interface There {
   readonly doubts: Doubts
   /** The number of the batch that a message joins now. */
   batch(): number
+  /** By the client's encoding. */
+  encode(text: string): Buffer
   write(bytes: Buffer): void
 }
 
@@ -100,7 +102,7 @@ export class RelayedStatements {
   }
 
   /** A statement that is parsed a second time has to mean what it did the first. */
-  #textNow({ hadStandardStrings }: Prepared, sql: string): string {
+  #textNow({ hadStandardStrings, sql }: Prepared): string {
     if (hadStandardStrings === undefined || hadStandardStrings === this.#hasStandardStrings) return sql
     if (hadStandardStrings) return withBackslashesDoubled(sql)
     return standardized(sql, { isStandard: false, allowsEscapedQuote: true }).text
@@ -110,8 +112,8 @@ export class RelayedStatements {
     const { parse, signature } = known
     const from = parse.indexOf(0, HEADER) + 1
     const to = parse.indexOf(0, from)
-    // In whatever encoding: no byte of another character is a quote or a backslash.
-    const text = Buffer.from(this.#textNow(known, parse.toString('latin1', from, to)), 'latin1')
+    const sql = this.#textNow(known)
+    const text = sql === known.sql ? parse.subarray(from, to) : this.#there.encode(sql)
     const types = signature === undefined ? parse.subarray(to + 1) : typeList(signature.parameterTypes)
     return message(PARSE, Buffer.concat([parse.subarray(HEADER, from), text, Buffer.of(0), types]))
   }
@@ -141,7 +143,7 @@ export class RelayedStatements {
       known.isHere = true
     }
     const types = known.signature?.parameterTypes ?? typesOf(known.parse)
-    const parsed = this.#session.parse(name!, this.#textNow(known, known.sql), types, known.signature?.rowsDigest)
+    const parsed = this.#session.parse(name!, this.#textNow(known), types, known.signature?.rowsDigest)
     return parsed === undefined ? arrived() : parsed.then(arrived)
   }
 
@@ -261,13 +263,13 @@ export class RelayedStatements {
   /** By an empty statement. */
   #takeNameThere(name: string): void {
     this.#closeThere(name)
-    this.#there.write(message(PARSE, Buffer.from(`${name}\0\0\0\0`)))
+    this.#there.write(message(PARSE, this.#there.encode(`${name}\0\0\0\0`)))
     this.#there.doubts.add({ batch: this.#there.batch(), isForClient: false, undo() {} })
   }
 
   #closeThere(name: string): void {
     this.#toClose.delete(name)
-    this.#there.write(message(CLOSE, Buffer.from(`S${name}\0`)))
+    this.#there.write(message(CLOSE, this.#there.encode(`S${name}\0`)))
     this.#there.doubts.add({ batch: this.#there.batch(), isForClient: false, undo: () => this.#toClose.add(name) })
   }
 

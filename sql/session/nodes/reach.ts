@@ -6,6 +6,7 @@
 import type { ExecuteStmt, FuncCall, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import { OID } from '../../types/oids.ts'
 import { SESSION_TOKEN } from '../settings/cluster.ts'
 
 export interface Reach {
@@ -278,11 +279,12 @@ const holdsShared = (bodies: readonly string[], catalog: Catalog | undefined): b
 /** `views`: the session's own ones so far, while they are being found. */
 const isOwn = (name: string, catalog: Catalog | undefined, views?: ReadonlySet<string>): boolean =>
   OWN_FUNCTIONS.test(name) ||
+  (catalog?.functionsByName(name) ?? []).some(({ returnType }) => returnType === OID.refcursor) ||
   someCode(bodiesOf(name, catalog), catalog, (code) => {
     const own = views ?? relationsOf(catalog!).own
     return (
       // A replica would pass a write back, in a transaction apart from its pipeline's.
-      callsIn(code).some((each) => OWN_FUNCTIONS.test(each) || mayWrite(each, catalog)) ||
+      callsIn(code).some((each) => OWN_FUNCTIONS.test(each) || isWriter(each, catalog)) ||
       wordsIn(code).some((word) => OWN_RELATIONS.test(word) || own.has(word))
     )
   })
@@ -306,10 +308,13 @@ function someCode(first: readonly string[], catalog: Catalog | undefined, isSuch
 const textOf = (node: Node | undefined): string =>
   node === undefined ? '' : 'DefElem' in node ? textOf(node.DefElem.arg) : ('String' in node && node.String.sval) || ''
 
-const mayWrite = (name: string, catalog: Catalog | undefined): boolean =>
+/** By its name or declaration. */
+const isWriter = (name: string, catalog: Catalog | undefined): boolean =>
   PRIMARY_FUNCTIONS.test(name) ||
-  (catalog?.functionsByName(name) ?? []).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v') ||
-  isShared(name, catalog)
+  (catalog?.functionsByName(name) ?? []).some(({ oid, volatility }) => oid >= FIRST_USER_OID && volatility === 'v')
+
+const mayWrite = (name: string, catalog: Catalog | undefined): boolean =>
+  isWriter(name, catalog) || isShared(name, catalog)
 
 interface Relations {
   readonly version: number
@@ -352,10 +357,13 @@ function viewsCalling(catalog: Catalog, isSuch: typeof mayWrite, relations?: Reg
     }
     return answers.get(relation) === true
   }
+  const ofFunctions = new Map<Oid, boolean>()
+  const isSuchFunction = (fn: Oid): boolean => {
+    if (!ofFunctions.has(fn)) ofFunctions.set(fn, isSuch(catalog.function(fn)?.name ?? '', catalog))
+    return ofFunctions.get(fn) === true
+  }
   const holdsWrite = ({ functions, tables, locksRows }: ViewParts): boolean =>
-    locksRows ||
-    [...functions].some((fn) => isSuch(catalog.function(fn)?.name ?? '', catalog)) ||
-    [...tables].some(isForPrimary)
+    locksRows || [...functions].some(isSuchFunction) || [...tables].some(isForPrimary)
   const names = new Set<string>()
   for (const { oid, name, kind } of catalog.ownAll('relation'))
     if (oid >= FIRST_USER_OID && (kind === 'v' ? isForPrimary(oid) : relations?.test(name))) names.add(name)
