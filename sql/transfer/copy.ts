@@ -232,12 +232,21 @@ function encodingOf(session: Backend, options: CopyOptions): string | undefined 
   return isText(options) && isConverted(name) ? name : undefined
 }
 
-function encoded(writer: CopyWriter, name: string, { format }: CopyOptions): CopyWriter {
-  // It has the backslash's byte there.
-  const escapesYen = name === 'SJIS' && format === 'text'
+/** SJIS writes ¥ and ‾ with the bytes of a backslash and a tilde, which may mean something in a line. */
+function lineForSjis(line: string, { format, delimiter, quote, escape: escapeChar }: CopyOptions): string {
+  for (const [wide, ascii] of [
+    ['¥', '\\'],
+    ['‾', '~'],
+  ] as const)
+    if (line.includes(wide) && [delimiter, quote, escapeChar].includes(ascii))
+      throw notSupported(`COPY of "${wide}" in SJIS with "${ascii}" as delimiter, quote or escape`)
+  return format === 'text' ? line.replaceAll('¥', '¥¥') : line
+}
+
+function encoded(writer: CopyWriter, name: string, options: CopyOptions): CopyWriter {
   const convert = (bytes: Uint8Array): Uint8Array => {
-    const text = Buffer.from(bytes).toString()
-    return encodeTo(escapesYen ? text.replaceAll('¥', '¥¥') : text, name)
+    const line = Buffer.from(bytes).toString()
+    return encodeTo(name === 'SJIS' ? lineForSjis(line, options) : line, name)
   }
   return {
     head: writer.head && convert(writer.head),

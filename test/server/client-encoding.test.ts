@@ -121,6 +121,7 @@ test('characters whose second byte is a backslash', async () => {
   expect(await ask(`select ascii(a), a = E'${table}n\xb1' from ${table}`)).toContain('D 34920|t')
   expect(await ask(`copy (select a || chr(165) from ${table}) to stdout`)).toContain(`d ${table}n\xb1\\\\\n`)
   expect((await ask("select E'\\''"))[0]).toContain('C22P06')
+  expect((await ask("copy (select chr(8254)) to stdout (delimiter '~')")).at(-1)).toContain('C0A000')
   await ask('set backslash_quote = true')
   expect(await ask("select E'\\''")).toContain("D '")
 })

@@ -36,8 +36,9 @@ export class SpreadIndex extends EntriesIndex {
     const parts = this.#parts().flatMap((part) => part?.status ?? [])
     const slots = parts.reduce((sum, { entries, dead }) => sum + entries + dead, 0)
     const measured = parts.filter(({ entries }) => entries >= FEW_ENTRIES).flatMap((part) => this.#calibrationsOf(part))
-    const calibrations = measured.length > 0 ? measured : [new Calibration()]
-    return Math.max(...calibrations.map((calibration) => calibration.effortFor(recall, limit, share, slots)))
+    // Parts and tenants that are too small for a graph are read whole.
+    if (measured.length === 0) return super.effortFor(recall, limit, share)
+    return Math.max(...measured.map((calibration) => calibration.effortFor(recall, limit, share, slots)))
   }
 
   #calibrationsOf(part: PartStatus): readonly Calibration[] {
