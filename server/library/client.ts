@@ -1,7 +1,9 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
+
 import pg from 'pg'
 import { HOLDS } from '../../sql/session/session.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
+import { settingDefinition } from '../../sql/session/settings/definitions.ts'
 import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
@@ -13,11 +15,20 @@ import { parsersFor } from './values.ts'
 
 type Connected = (error: Error | null, client?: pg.Client) => void
 
+/** Of a program's settings those that any session may choose, as options of a connection. */
+const sessionOptions = (settings: DatabaseOptions['settings']): string[] =>
+  [...settings]
+    .filter(
+      ([name]) => name !== MOVED_TO && (settingDefinition(name)?.context ?? (name.includes('.') && 'user')) === 'user',
+    )
+    .map(([name, value]) => `-c ${`${name}=${value}`.replace(/[\s\\]/g, '\\$&')}`)
+
 export class Client extends pg.Client implements Target {
   /** Set by the pool. */
   declare release: (isBroken?: boolean) => void
   /** Set by node-postgres: it has no query under way. */
   declare readyForQuery: boolean
+  declare connectionParameters: { options: string | undefined }
   hasEnded = false
   /** What has ended with it, in words for a person. */
   loss: string | undefined
@@ -26,6 +37,7 @@ export class Client extends pg.Client implements Target {
   /** Who has it goes on in another session when this one ends. */
   isReplaceable = false
   readonly #place: Pick<Place, 'find'>
+  readonly #settings: DatabaseOptions['settings']
   #local: LocalConnection | undefined
   /** As it was last told. */
   #held: string | undefined
@@ -39,6 +51,7 @@ export class Client extends pg.Client implements Target {
     const server = { host: 'localhost', port: DOOR_PORT, ssl: false, password: '', options }
     super({ ...server, user, database, types: parsersFor(vectors) })
     this.#place = place
+    this.#settings = settings
     // The error itself reaches the program through its running or next query.
     this.on('error', () => {
       this.hasEnded = true
@@ -60,7 +73,12 @@ export class Client extends pg.Client implements Target {
     if ('store' in way) {
       this.#local = new LocalConnection(way.store.database)
       Object.assign(this, { connection: this.#local })
-    } else this.host = way.socket
+    } else {
+      this.host = way.socket
+      // The store was opened with another's settings.
+      const { connectionParameters: said } = this
+      said.options = [...sessionOptions(this.#settings), said.options ?? ''].join(' ').trimStart()
+    }
     this.connection.on('parameterStatus', ({ parameterName, parameterValue }: Record<string, string>) => {
       if (parameterName === HOLDS) this.#held = parameterValue || undefined
     })

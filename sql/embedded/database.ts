@@ -13,6 +13,7 @@ import { invariant } from '../../storage/keys/invariant.ts'
 import { CATALOG_PREFIXES, databaseSpan } from '../../storage/keys/map.ts'
 import type { Follower, Kv } from '../../storage/kv/kv.ts'
 import type { CountedSizes } from '../session/shared.ts'
+import { hasFollowed } from '../session/utilities/follow.ts'
 import '../binder/binder.ts'
 import { objectsSpan } from '../access/large-objects.ts'
 import { lastRowNumber } from '../access/row-numbers.ts'
@@ -578,7 +579,9 @@ class Node implements EmbeddedDatabase, Server {
       await new Promise((resolve) => setTimeout(resolve, 2))
       readers = readers.filter(isReading)
     }
-    for (const reader of readers) reader.endReader()
+    // They would wait for commits that no longer come here.
+    for (const backend of this.backends.values()) if (hasFollowed(backend)) backend.terminate()
+    for (const reader of readers) if (!hasFollowed(reader)) reader.endReader()
     await this.vectors.close()
   }
 

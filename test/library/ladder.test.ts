@@ -11,6 +11,7 @@ import { Config, Database } from '../../server/library/alopex.ts'
 import { receiveVisitors } from '../../server/listening/visitors.ts'
 import { createLog } from '../../server/monitoring/log.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
+import { program } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
 
 const CLI = join(import.meta.dirname, '../../cluster-cli/bin/alopex-cli.js')
@@ -161,4 +162,27 @@ test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, 
     const nearest = `${ADD}; SELECT body FROM docs ORDER BY vec <-> '[0,0,0]' LIMIT 4`
     expect((await embedded(join(home, name), nearest)).flat()).toEqual(['added', 'added', 'added', 'ü1'])
   }
+})
+
+test("a replica's guest has its own settings, and its live query outlasts distribution", {
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await ask(first, 'create schema "a b"; create table "a b".t (n int)')
+  const { folder } = await start('second', '--mode', 'replica', ...following(first))
+  const config = Config.default().path(folder).database('postgres').set('search_path', '"a b", public')
+  const db = await Database.open(
+    config.set('app.path', 'a\\b ').set('TimeZone', 'Asia/Tokyo').set('shared_buffers', '16MB'),
+  )
+  onTestFinished(() => db.close())
+  const counts = db.live('select count(*)::int as n from t')
+  expect((await counts.next()).value).toEqual([{ n: 0 }])
+  const command = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.url).pathname
+  expect(await program(process.execPath, [command, 'init', '--from', `127.0.0.1:${first.port}`])).toMatchObject({
+    code: 0,
+  })
+  const insert = "insert into t values (1) returning current_setting('app.path') || current_setting('timezone') as said"
+  expect(await db.query(insert)).toEqual([{ said: 'a\\b Asia/Tokyo' }])
+  for await (const [row] of counts) if (row!.n === 1) break
 })

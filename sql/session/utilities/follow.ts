@@ -21,6 +21,8 @@ import { preparedStatement } from './prepare.ts'
 const CHANNEL = 'alopex_follow'
 const followed = new WeakMap<Backend, Map<string, () => void>>()
 
+export const hasFollowed = (session: Backend): boolean => followed.has(session)
+
 export function follow(session: Backend, name: string): void {
   const statement = preparedStatement(session, name)
   if (!('SelectStmt' in statement.node)) throw sqlError('42809', `prepared statement "${name}" is not a SELECT`)
