@@ -61,6 +61,7 @@ export class Passage {
   readonly #cluster: Cluster
   /** This node is the primary: what is passed on are queries, and each leaves nothing behind. A session ends with its node's role. */
   readonly isOfPrimary: boolean
+  readonly #beganDistributed: boolean
   /** By text. `version`: of the catalog, if that was asked. */
   readonly #known = new Map<string, { readonly reach: Reach; readonly version?: number }>()
   /** By performance.now(): the session has seen, or written, what may not have been here yet. */
@@ -80,6 +81,7 @@ export class Passage {
     this.#host = host
     this.#cluster = cluster
     this.isOfPrimary = !cluster.isReplica
+    this.#beganDistributed = cluster.distribution !== undefined
   }
 
   /** Nothing is answered here. Another node that calls for its client only asks whether this one is the primary. */
@@ -239,8 +241,8 @@ export class Passage {
   connect(): Promise<Line | undefined> {
     const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
-    // A session that passes all on has no second half to agree with.
-    const defaults = this.passesAll ? undefined : [...settings.ofCatalog()]
+    // A session that has always passed all on has no second half to agree with.
+    const defaults = this.passesAll && this.#beganDistributed ? undefined : [...settings.ofCatalog()]
     const caller = {
       user,
       database,
