@@ -1,7 +1,7 @@
 /** What else goes on while the consistency is "ap": sequences that cycle, subscriptions, and copies of a peer. */
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
-import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 import { cli, program, sql } from '../support/doors.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -92,4 +92,15 @@ test("a peer's copies count as before, behind the rows of all peers", { timeout:
   // No row tells that the other peer has given out 3.
   expect(await ask(copy, "select nextval('bare'), nextval('bare')")).toEqual([['2', '4']])
   expect(copy.said).toContain('ALTER SEQUENCE public.bare INCREMENT BY 1')
+})
+
+test('a reader that stays in its transaction does not hold up the way back', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair('create table t (id serial primary key)')
+  await command(a, 'consistency', 'ap')
+  const reader = await connect(a)
+  await reader.query('begin; table t')
+  expect(await command(a, 'consistency', 'cp')).toContain('it was ap')
+  await expect(reader.query('commit')).rejects.toThrow()
+  await ask(b, 'insert into t default values')
+  expect(await ask(a, 'select alopex_consistency(), count(*)::int from t')).toEqual([['cp', 1]])
 })

@@ -6,6 +6,7 @@
  *     restore   as before, but for the rows and the conflicts
  */
 
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { RetryPolicy } from '../../../replication/sync/delivery.ts'
 import {
   SUBSCRIPTION_SCHEMA,
@@ -56,6 +57,9 @@ const UNDECLARED = `SELECT format('%I.%I', nspname, relname) AS name,
     AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') ORDER BY 1`
 const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step
   FROM pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid`
+const END_BLOCKERS = `SELECT pg_terminate_backend(blocker) FROM pg_stat_activity, unnest(pg_blocking_pids(pid)) blocker
+  WHERE application_name = current_setting('application_name') AND usename = session_user AND blocker <> 0`
+const CLEARING_MS = 500
 
 interface Sequence {
   readonly name: string
@@ -161,15 +165,12 @@ export class OwnDatabase {
     })
   }
 
-  /** Each peer would end its own copy of one, and what it writes to tables that do not sync would be lost. Throws 55000. */
-  async refusePrepared(): Promise<void> {
+  /** Each peer would end its own copy of one, and what it writes to tables that do not sync would be lost. Nor can its locks be taken away. Throws 55000. */
+  async refusePrepared(doing: string): Promise<void> {
     const text = 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()'
     const [first] = await this.#run((sql) => sql.query<{ gid: string }>(text))
     if (first !== undefined)
-      throw sqlError(
-        '55000',
-        `the database "${this.name}" cannot be written apart: transaction "${first.gid}" is prepared`,
-      )
+      throw sqlError('55000', `the database "${this.name}" cannot ${doing}: transaction "${first.gid}" is prepared`)
   }
 
   /** Waits for the transactions that have written, and records what they did. */
@@ -218,6 +219,14 @@ export class OwnDatabase {
       if (await hasSubscriptions(sql))
         await sql.execute(`UPDATE ${SUBSCRIPTIONS} SET last_error = NULL WHERE last_error = $1`, [RESTING])
     })
+  }
+
+  /** Ends the clients whose locks `work` waits for. */
+  async clearingWay(work: Promise<void>): Promise<void> {
+    const ended = Promise.allSettled([work])
+    while ((await Promise.race([ended, sleep(CLEARING_MS)])) === undefined)
+      await this.#run((sql) => sql.query(END_BLOCKERS))
+    await work
   }
 
   /** In a store that is no peer's, but may be the copy of one. Gives what a person has to know. */

@@ -34,6 +34,8 @@ import type { Steering } from './steering.ts'
 /** Who has asked for a change is answered before the sessions end. */
 const FAREWELL_MS = 200
 const GRACE_MS = 1000
+/** A conflict, a lock, or a lack of room or connections. */
+const PASSING_CODES = /^(?:40|53|55P03)/
 const SETTLE_MS = 60_000
 /** At a stop, a first join has so long for its welcome. */
 const WELCOME_MS = 5000
@@ -447,7 +449,7 @@ export class Helm {
         await declare(database)
       })
       await Promise.all([node.flush(), ...members.slice(1).map((each) => askOnce(each, secret, { kind: 'catch up' }))])
-      await this.#inEach((database) => database.refusePrepared())
+      await this.#inEach((database) => database.refusePrepared('be written apart'))
       if (node.members().length !== members.length) throw changingShape()
     } catch (error) {
       this.#steering.writes = 'all'
@@ -593,6 +595,7 @@ export class Helm {
       await Promise.allSettled(asked)
       const given = await Promise.all(asked)
       await peers.level()
+      await this.#inEach((database) => database.refusePrepared('go back to "cp"'))
       this.#note({ isFrozen: true, reunion: { given, needsAll } })
     } catch (error) {
       this.#note({})
@@ -611,7 +614,7 @@ export class Helm {
       await this.#peers?.close()
       this.#peers = undefined
       const givenIn = (oid: number) => given.map((each) => each[oid] ?? {})
-      await this.#inEach((database) => database.restore(givenIn(database.oid), apart!.removed.length > 0))
+      await this.#insistOn((database) => database.restore(givenIn(database.oid), apart!.removed.length > 0))
     })
     this.#changing = restored
     await this.#change(async () => {
@@ -628,6 +631,17 @@ export class Helm {
       options.log.warn('this node is the primary of a new cluster: the consistency is "cp"')
       return this.#asMember(node)
     })
+  }
+
+  /** There is no way back, and all sessions are about to end anyway. */
+  async #insistOn(work: (database: OwnDatabase) => Promise<void>): Promise<void> {
+    for (; !this.isClosed; await sleep(GRACE_MS))
+      try {
+        return await this.#inEach((database) => database.clearingWay(work(database)))
+      } catch (error) {
+        if (!(error instanceof SqlError && PASSING_CODES.test(error.code))) throw error
+        this.#options.log.warn(`the consistency cannot become "cp" yet: ${error.message}; trying again`)
+      }
   }
 
   #rejoin(first: Contact): Promise<unknown> {
