@@ -104,3 +104,23 @@ test('a reader that stays in its transaction does not hold up the way back', { t
   await ask(b, 'insert into t default values')
   expect(await ask(a, 'select alopex_consistency(), count(*)::int from t')).toEqual([['cp', 1]])
 })
+
+test('a prepared transaction on any peer is named, and all go on', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const preparing = ['-c', 'max_prepared_transactions=1']
+  const a = await start('a', ...preparing)
+  await ask(a, 'create table t (id serial primary key)')
+  const b = await start('b', ...preparing, '--mode', 'replica', ...following(a))
+  await command(a, 'consistency', 'ap')
+  for (const [at, work] of [
+    [a, 'table t'],
+    [b, 'insert into t default values'],
+  ] as const) {
+    await ask(at, `begin; ${work}; prepare transaction 'x'`)
+    expect(await command(a, 'consistency', 'cp')).toContain('transaction "x" is prepared')
+    await untilAnswer(at, 'insert into t default values', [])
+    await ask(at, "commit prepared 'x'")
+  }
+  expect(await command(a, 'consistency', 'cp')).toContain('it was ap')
+  expect(await ask(a, 'select count(*)::int from t')).toEqual([[3]])
+})

@@ -148,7 +148,7 @@ export class Helm {
         if (this.#peers === undefined) throw changingShape()
         this.#freezes++
         this.#note({ isFrozen: true })
-        return this.#peers.drain()
+        return this.#refusePrepared().then(() => this.#peers!.drain())
       default:
         throw sqlError('22023', 'this node knows no such request')
     }
@@ -588,6 +588,7 @@ export class Helm {
     if (peers === undefined || this.#steering.writes === 'none') throw changingShape()
     const { secret } = this.#identity!
     // Nobody stops writing for an attempt that cannot succeed.
+    await this.#refusePrepared()
     await Promise.all(peers.others.map((peer) => askOnce(peer, secret, { kind: 'state' })))
     this.#steering.writes = 'none'
     try {
@@ -595,14 +596,18 @@ export class Helm {
       await Promise.allSettled(asked)
       const given = await Promise.all(asked)
       await peers.level()
-      await this.#inEach((database) => database.refusePrepared('go back to "cp"'))
+      await this.#refusePrepared()
       this.#note({ isFrozen: true, reunion: { given, needsAll } })
     } catch (error) {
       this.#note({})
-      throw error
+      throw asSqlError(error)
     }
     // A failure ends the process.
     this.#found().catch(() => {})
+  }
+
+  #refusePrepared(): Promise<void> {
+    return this.#inEach((database) => database.refusePrepared('go back to "cp"'))
   }
 
   async #found(): Promise<void> {
