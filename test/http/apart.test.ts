@@ -121,6 +121,11 @@ test('a prepared transaction on any peer is named, and all go on', { timeout: LI
     await untilAnswer(at, 'insert into t default values', [])
     await ask(at, "commit prepared 'x'")
   }
-  expect(await command(a, 'consistency', 'cp')).toContain('it was ap')
+  // Too late to be named. Its session may have been ended by then.
+  const late = await connect(a)
+  await late.query('begin; table t')
+  await ask(a, "select alopex_set_consistency('cp')")
+  await Promise.allSettled([late.query("prepare transaction 'late'")])
+  await untilAnswer(a, 'select alopex_consistency(), count(*)::int from pg_prepared_xacts', [['cp', 0]])
   expect(await ask(a, 'select count(*)::int from t')).toEqual([[3]])
 })

@@ -224,9 +224,18 @@ export class OwnDatabase {
   /** Ends the clients whose locks `work` waits for. */
   async clearingWay(work: Promise<void>): Promise<void> {
     const ended = Promise.allSettled([work])
+    // Where that fails, `work` still ends: by its lock_timeout at the latest.
     while ((await Promise.race([ended, sleep(CLEARING_MS)])) === undefined)
-      await this.#run((sql) => sql.query(END_BLOCKERS))
+      await Promise.allSettled([this.#run((sql) => sql.query(END_BLOCKERS))])
     await work
+  }
+
+  /** After `drain`, which has waited for all that have written. Gives their names. */
+  async endPreparedReaders(): Promise<readonly string[]> {
+    const text = 'SELECT quote_literal(gid) AS name FROM pg_prepared_xacts WHERE database = current_database()'
+    const names = (await this.#run((sql) => sql.query<{ name: string }>(text))).map(({ name }) => name)
+    for (const name of names) await this.ledger.database.query(`ROLLBACK PREPARED ${name}`)
+    return names
   }
 
   /** In a store that is no peer's, but may be the copy of one. Gives what a person has to know. */

@@ -607,7 +607,7 @@ export class Helm {
   }
 
   #refusePrepared(): Promise<void> {
-    return this.#inEach((database) => database.refusePrepared('go back to "cp"'))
+    return this.#inEach((database) => database.refusePrepared(`go back to "cp" on the node "${this.#identity!.name}"`))
   }
 
   async #found(): Promise<void> {
@@ -642,7 +642,13 @@ export class Helm {
   async #insistOn(work: (database: OwnDatabase) => Promise<void>): Promise<void> {
     for (; !this.isClosed; await sleep(GRACE_MS))
       try {
-        return await this.#inEach((database) => database.clearingWay(work(database)))
+        return await this.#inEach(async (database) => {
+          for (const name of await database.endPreparedReaders())
+            this.#options.log.warn(
+              `the prepared transaction ${name} has only read, and was rolled back for the change to "cp"`,
+            )
+          await database.clearingWay(work(database))
+        })
       } catch (error) {
         if (!(error instanceof SqlError && PASSING_CODES.test(error.code))) throw error
         this.#options.log.warn(`the consistency cannot become "cp" yet: ${error.message}; trying again`)
