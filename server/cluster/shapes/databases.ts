@@ -21,6 +21,7 @@ import { Pool } from '../../library/pool.ts'
 import { Runner } from '../../library/runner.ts'
 import { inTransaction } from '../../library/transaction.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
+import type { Log } from '../../monitoring/log.ts'
 import type { Topology } from '../../serve.ts'
 import {
   dealSequences,
@@ -222,11 +223,13 @@ export class OwnDatabase {
   }
 
   /** Ends the clients whose locks `work` waits for. */
-  async clearingWay(work: Promise<void>): Promise<void> {
+  async clearingWay(work: Promise<void>, log: Log): Promise<void> {
     const ended = Promise.allSettled([work])
     // Where that fails, `work` still ends: by its lock_timeout at the latest.
     while ((await Promise.race([ended, sleep(CLEARING_MS)])) === undefined)
-      await Promise.allSettled([this.#run((sql) => sql.query(END_BLOCKERS))])
+      await this.#run((sql) => sql.query(END_BLOCKERS)).catch((error: Error) =>
+        log.warn(`could not end the sessions that hold up "${this.name}": ${error.message}`),
+      )
     await work
   }
 

@@ -647,7 +647,7 @@ export class Helm {
             this.#options.log.warn(
               `the prepared transaction ${name} has only read, and was rolled back for the change to "cp"`,
             )
-          await database.clearingWay(work(database))
+          await database.clearingWay(work(database), this.#options.log)
         })
       } catch (error) {
         if (!(error instanceof SqlError && PASSING_CODES.test(error.code))) throw error

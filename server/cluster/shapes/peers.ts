@@ -74,7 +74,7 @@ export class Peers {
         continue
       }
       const all = members.map(peerIdOf).map((id) => ({ id, writer: `${id}/${epoch}_${database.oid}` }))
-      await database.clearingWay(database.deal(all, place))
+      await database.clearingWay(database.deal(all, place), log)
       const options = Object.assign(ClientOptions.memory(all[place]!.id), POLICY, {
         enableTransport: true,
         syncIntervalMs: TICK_MS,

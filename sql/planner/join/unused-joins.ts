@@ -104,7 +104,7 @@ function equatedColumns(
   return columns
 }
 
-/** By their numbers, the oids and column numbers that tell the rows of the system tables apart which views join for those who might ask. */
+/** Unique keys, as column numbers, of the system tables that views often join and seldom read. */
 const SYSTEM_KEYS: Readonly<Record<string, readonly number[]>> = {
   pg_attrdef: [2, 3],
   pg_class: [1],

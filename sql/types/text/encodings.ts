@@ -104,8 +104,9 @@ export const isSingleByte = (name: string): boolean =>
 /** Those that clients and COPY may use, beside UTF8 and SQL_ASCII. */
 export const isConverted = (name: string): boolean => isSingleByte(name) || isEastAsian(name)
 
+const CLIENT_ONLY: ReadonlySet<string> = new Set(['SJIS', 'BIG5', 'GBK', 'UHC'])
 /** A later byte of a character may look like ASCII, so a client that escapes byte by byte goes wrong. */
-export const hidesAscii = (name: string): boolean => name !== 'UTF8' && NAMES.indexOf(name) >= NAMES.indexOf('SJIS')
+export const hidesAscii = (name: string): boolean => CLIENT_ONLY.has(name)
 
 /** Where LATIN5 is not LATIN1. The platform decodes it as windows-1254, which has more. */
 const LATIN5: Readonly<Record<number, string>> = {
