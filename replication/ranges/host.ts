@@ -1,7 +1,7 @@
 /** What the parts of this folder are given by their node. */
 
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
-import type { NodeId } from '../../storage/keys/brand.ts'
+import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
 import type { Clock } from '../../storage/keys/clock.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import type { Whereabouts } from '../../storage/router/whereabouts.ts'
@@ -55,6 +55,8 @@ export interface Host {
   copyNeeded(): void
   /** All groups are to be closed, and opened again after `write`. */
   beginAnew(write: () => Promise<void>): void
+  /** Rows that another node wants cannot be read here. */
+  damaged?(range: RangeId, error: Error): void
   /** The disk failed. */
   failed(error: Error): void
 }

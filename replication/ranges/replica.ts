@@ -10,7 +10,7 @@
  */
 
 import { asWriteBatch } from '../../storage/engine/batch.ts'
-import type { Batch } from '../../storage/engine/engine.ts'
+import { type Batch, EngineError } from '../../storage/engine/engine.ts'
 import type { NodeId, RangeId } from '../../storage/keys/brand.ts'
 import type { KeySpan } from '../../storage/keys/map.ts'
 import { openMachine, putApplied } from '../../storage/range/machine.ts'
@@ -25,7 +25,7 @@ import type { Copied, Copy } from './copy.ts'
 import { Desk, requestKeyOf, termOfRequests } from './desk.ts'
 import { type Host, looksFor } from './host.ts'
 import { peekAt } from './link.ts'
-import type { CopiedPage, Led, PageWanted, Peek, Request } from './messages.ts'
+import type { CopiedPage, Cursor, Led, PageWanted, Peek, Request } from './messages.ts'
 import { readPage } from './pages.ts'
 import { areSame, stepsTo, wantedLeader, wantedMembers } from './steering.ts'
 
@@ -66,6 +66,8 @@ export class Replica {
   group: Group | undefined
   store: EntryStore | undefined
   copy: Copy | undefined
+  /** Since its rows were last whole. */
+  copiesBegun = 0
   /** What a copy has to have, at least. */
   wantedIndex = 0
   /** Who last spoke as its leader, and how many looks ago. */
@@ -78,6 +80,7 @@ export class Replica {
   #desk: Desk | undefined
   /** Tells one making of its rows from another. */
   #making = 0
+  #isDamaged = false
   /** For the largest page that has come, in time or not. */
   #pageLooks = 0
   #mayApply: (() => void) | undefined
@@ -170,6 +173,7 @@ export class Replica {
     whereabouts.setPurgedIn(engine.getRaw('raft', requestKeyOf(this.id))?.readDoubleLE(0) ?? 0)
     this.rows = 'whole'
     this.copiedAt = copiedAt
+    this.copiesBegun = 0
     this.held = this.entry
     this.#making = this.#host.clock.random()
     this.#mayApply?.()
@@ -256,9 +260,22 @@ export class Replica {
     }
     if (group.applied < (index ?? 0)) return
     if (cursor === undefined) group.keepFor(to)
-    const page = readPage(this.#host.engine, this.entry, cursor)
+    const page = this.#readPage(cursor)
+    if (page === undefined) return
     const first = cursor === undefined && { snapshot: group.snapshot }
     this.#host.send(to, { kind: 'page', range: this.id, id, making: this.#making, term: group.term, ...first, ...page })
+  }
+
+  /** Undefined: it is damaged here. Who gets no answer asks another holder. */
+  #readPage(cursor: Cursor | undefined): ReturnType<typeof readPage> | undefined {
+    try {
+      return readPage(this.#host.engine, this.entry, cursor)
+    } catch (error) {
+      if (!(error instanceof EngineError) || error.reason !== 'corruption') throw error
+      if (!this.#isDamaged) this.#host.damaged?.(this.id, error)
+      this.#isDamaged = true
+      return undefined
+    }
   }
 
   takePage(page: CopiedPage): void {

@@ -269,7 +269,7 @@ export class Replicas {
   }
 
   #copyWhatLacks(): void {
-    const { id: self, clock, failed } = this.#host
+    const { failed } = this.#host
     const replicas = [...this.all()]
     const isStillWritten = (span: KeySpan): boolean =>
       [...this.#clearing].some((each) => overlaps(each, span)) ||
@@ -279,12 +279,23 @@ export class Replicas {
       if (this.#isClosed || replicas.filter((each) => each.copy !== undefined).length >= COPIES_MAX) return
       if (rows !== 'lacking' || copy !== undefined || entry.endedAt !== undefined || isStillWritten(entry)) continue
       if ((group === undefined && lastLeader === undefined) || this.#isForsaken(replica)) continue
-      // Where a member without rows has come to lead, any other may have them.
-      const others = everyone(group?.members ?? NO_MEMBERS).filter((node) => node !== self)
-      const leader = replica.leaderLooks < FRESH_LOOKS ? lastLeader : undefined
-      const giver = leader ?? others[Math.floor(clock.random() * others.length)]
+      const giver = this.#giverFor(replica)
       if (giver !== undefined) this.#copy(replica, giver).catch((error: Error) => this.#isClosed || failed(error))
     }
+  }
+
+  #giverFor({ entry, group, lastLeader, leaderLooks, copiesBegun }: Replica): NodeId | undefined {
+    const { id: self, clock } = this.#host
+    const leader = leaderLooks < FRESH_LOOKS ? lastLeader : undefined
+    const anyOf = (nodes: readonly NodeId[]): NodeId | undefined => {
+      const others = nodes.filter((node) => node !== self && node !== leader)
+      return others[Math.floor(clock.random() * others.length)]
+    }
+    // Where a member without rows has come to lead, any other may have them.
+    if (leader === undefined) return anyOf(everyone(group?.members ?? NO_MEMBERS))
+    // The leader's rows may be damaged.
+    if (copiesBegun === 0 || copiesBegun % 2 === 1) return leader
+    return anyOf(group === undefined ? (entry.placement?.holders ?? []) : everyone(group.members)) ?? leader
   }
 
   async #copy(replica: Replica, giver: NodeId): Promise<void> {
@@ -295,6 +306,7 @@ export class Replicas {
     const copy = new Copy(this.#host, entry, giver, index)
     const isCurrent = (): boolean => !this.#isClosed && this.#replicas.get(entry.id) === replica
     replica.copy = copy
+    replica.copiesBegun++
     try {
       const copied = await copy.run(() => this.#clear(entry))
       if (copied === undefined || copied.snapshot.index < this.#reachOf(entry)) return

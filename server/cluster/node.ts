@@ -388,6 +388,8 @@ export class Node implements Cluster {
       awaited: (members) => awaitedBy(this.#roster.agreement, members, this.#self),
       version: () => this.#roster.version,
       waitMs: () => this.#options.clusterTimeoutMs(),
+      damaged: (range, { message }) =>
+        this.#options.log.error(`range ${range} is damaged on this node, which should be replaced: ${message}`),
       resign: (why) => this.#serving.resign(why),
       beginAnew: (write) => this.#recovery.beginAnew(write),
       copyNeeded: () => this.#group.leader !== this.#self && this.#recovery.copyAnew(this.#group.leader),
