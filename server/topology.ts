@@ -41,6 +41,7 @@ import { type Shape, shapeOf } from './cluster/shapes/shape.ts'
 import { Steering } from './cluster/shapes/steering.ts'
 import { Switchboard } from './cluster/shapes/switchboard.ts'
 import { checkUnclaimed } from './cluster/store/claim.ts'
+import { leaveStoredLog } from './cluster/store/stored-log.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config/config.ts'
 import type { ServerConfiguration } from './config/configuration.ts'
 import { connectForeign } from './foreign-link.ts'
@@ -245,6 +246,7 @@ async function openSingleNode(
   const engine = openStore(path, config, log, () => founding === undefined && isAlone())
   try {
     if (hasDirectory(engine)) (await import('./cluster/store/whole.ts')).checkWhole(engine, path)
+    if (readIdentity(path) === undefined) await leaveStoredLog(engine)
     const store = exchangeable(engine)
     const kv = await openKv(store.engine, { clock: systemClock, openLog: openLocalLog(engine), memoryLeft })
     const { switchboard } = steering.options

@@ -127,6 +127,10 @@ export class EntryStore implements LogStore {
     return start === undefined ? undefined : new EntryStore(engine, decodeFrame(start) as Start, applied, range)
   }
 
+  static isIn(engine: Engine): boolean {
+    return engine.getRaw('raft', keysOf(FIRST_RANGE).start) !== undefined
+  }
+
   private constructor(engine: Engine, start: Start, applied: number, range: RangeId) {
     this.#engine = engine
     this.#keys = keysOf(range)

@@ -1,11 +1,11 @@
 /** The log of a node's group, in its store: found there, begun with what the store holds, or begun behind what a witness is told. */
-import { CLUSTER, EntryStore } from '../../../replication/log/entry-store.ts'
+import { CLUSTER, EntryStore, groupKey } from '../../../replication/log/entry-store.ts'
 import type { Group } from '../../../replication/log/group.ts'
 import { NO_MEMBERS } from '../../../replication/raft/members.ts'
 import type { Snapshot } from '../../../replication/raft/message.ts'
 import { SHARDING } from '../../../sql/session/settings/cluster.ts'
 import type { Batch, Engine } from '../../../storage/engine/engine.ts'
-import { logIndex, type NodeId } from '../../../storage/keys/brand.ts'
+import { logIndex, type NodeId, rangeId } from '../../../storage/keys/brand.ts'
 import { hasDirectory } from '../../../storage/kv/cuts.ts'
 import { openMachine } from '../../../storage/range/machine.ts'
 import { ConfigError } from '../../config/config.ts'
@@ -15,6 +15,9 @@ import type { NodeOptions } from '../options.ts'
 
 type Machine = ReturnType<typeof openMachine>
 
+/** It goes with the log. */
+const STRAYED = groupKey(rangeId(1), 'strayed')
+
 export const loadRangeGroups = () => import('../../../replication/ranges/ranges.ts')
 
 export const machineOf = (engine: Engine): Machine => openMachine(engine, 'range/1', () => {})
@@ -23,7 +26,20 @@ export function openStoredLog(engine: Engine, machine: Machine, folder: string):
   const store = EntryStore.open(engine, machine.appliedIndex())
   if (store === undefined)
     throw new ConfigError(`${folder} belongs to a node of a cluster and holds no data: empty it, and join again`)
+  if (engine.getRaw('raft', STRAYED) !== undefined)
+    throw new ConfigError(
+      `${folder} has run as a server of its own, so its rows may not be its cluster's: start it without node.json, or join with an empty folder`,
+    )
   return store
+}
+
+/** The store opens without its node's identity. What it writes now is in no group's log, so it must never go on with that log. */
+export async function leaveStoredLog(engine: Engine): Promise<void> {
+  if (!EntryStore.isIn(engine) || engine.getRaw('raft', STRAYED) !== undefined) return
+  const batch = engine.createBatch()
+  batch.makesRoom = true
+  batch.putRaw('raft', STRAYED, Buffer.of(1))
+  await engine.write(batch, 'synced')
 }
 
 /** The store becomes a group's first copy, and this node its only member. */
