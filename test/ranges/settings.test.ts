@@ -24,3 +24,22 @@ test('a new node coordinates with the settings that came with its copy', { timeo
   const settings = "select current_setting('work_mem'), current_setting('max_prepared_transactions')"
   await untilAnswer(second, settings, [['7MB', '3']])
 })
+
+test('a session that outlasts its coordinator keeps the defaults of its login', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'cluster')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const third = await start('third', '--mode', 'replica', ...following(first))
+  await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  await ask(first, 'alter database postgres set search_path = a')
+  const client = await connect(third)
+  expect((await client.query('show search_path')).rows).toEqual([{ search_path: 'a' }])
+  await ask(first, 'alter database postgres set search_path = b')
+  await until(async () => {
+    if (`${await ask(second, "select name from alopex_nodes where state = 'leading'")}` === 'second') return true
+    await ask(first, "select alopex_switchover('second')")
+    return false
+  })
+  await untilAnswer(third, 'show search_path', [['b']])
+  expect((await client.query('show search_path')).rows).toEqual([{ search_path: 'a' }])
+})

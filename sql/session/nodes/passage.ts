@@ -241,8 +241,9 @@ export class Passage {
   connect(): Promise<Line | undefined> {
     const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
-    // A session that has always passed all on has no second half to agree with.
-    const defaults = this.passesAll && this.#beganDistributed ? undefined : [...settings.ofCatalog()]
+    // A session that has run nothing anywhere has no other half to agree with.
+    const isUnused = this.passesAll && this.#beganDistributed && !this.#hasLeft
+    const defaults = isUnused ? undefined : [...settings.ofCatalog()]
     const caller = {
       user,
       database,
