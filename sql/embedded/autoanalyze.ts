@@ -6,24 +6,30 @@
  *
  * One table at a time, in a session of its own that shares the thread as any other does. It does not wait for a table that is
  * locked, and stops when somebody waits for the one it reads. (Old versions need no such worker: the store takes them away.)
+ * Each round also drops the temporary tables that dead sessions have left.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
+import { adoptAbandoned } from '../ddl/tables/temporary.ts'
+import { objectsIn, vacantSchemas } from '../ddl/tables/temporary-schemas.ts'
 import type { Counters } from '../executor/counters.ts'
 import type { TableSizes } from '../planner/level.ts'
 import { silentSink } from '../routines/silent-sink.ts'
 import type { ClientSession } from '../session/client-session.ts'
 import type { Cluster } from '../session/nodes/cluster.ts'
+import type { Sink } from '../session/session.ts'
 import type { SessionSettings } from '../session/settings/settings.ts'
 import { SqlError } from '../types/error.ts'
 
 export interface AnalyzedServer {
   readonly cluster: Cluster | undefined
   readonly kv: Kv
+  readonly backends: ClientSession['server']['backends']
   readonly catalogs: CatalogStore
   counters(database: Oid): Counters
   sizes(database: Oid): TableSizes
@@ -73,11 +79,21 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
     for (const database of [...server.catalogs.catalog(NO_DATABASE).databases()].map(({ oid }) => oid)) {
       try {
         await analyzeDatabase(database)
+        await dropAbandoned(database)
       } catch (error) {
         // Dropped meanwhile: the others have their turn all the same.
         if (!isExpected(error)) server.log('warn', 'could not look for tables to analyze', { err: error })
       }
     }
+  }
+
+  const dropAbandoned = async (databaseOid: Oid): Promise<void> => {
+    const catalog = server.catalogs.catalog(databaseOid)
+    if (closed || objectsIn(catalog, vacantSchemas({ server, databaseOid }, catalog)).length === 0) return
+    await work(databaseOid, 'drop abandoned temporary tables', async (session, sink) => {
+      adoptAbandoned(session)
+      await session.query(`SET lock_timeout = ${LOOK_MS}; DISCARD TEMP`, sink)
+    })
   }
 
   const analyzeDatabase = async (database: Oid): Promise<void> => {
@@ -92,24 +108,33 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
 
   const analyze = async (database: Oid, catalog: Catalog, table: RelationRow): Promise<void> => {
     const name = [catalog.namespace(table.namespace)?.name ?? '', table.name].map(quoted).join('.')
-    const session = server.openWorker(database, 'autovacuum worker')
-    worker = session
     const began = Date.now()
-    const look = setInterval(() => {
-      if (server.kv.isAwaited(`relation ${table.oid}`)) session.cancel()
-    }, LOOK_MS)
-    try {
-      await session.query(`ANALYZE (SKIP_LOCKED) ${name}`, { ...silentSink(session), ...UNHEARD })
+    await work(database, `analyze ${name}`, async (session, sink) => {
+      const look = setInterval(() => {
+        if (server.kv.isAwaited(`relation ${table.oid}`)) session.cancel()
+      }, LOOK_MS)
+      try {
+        await session.query(`ANALYZE (SKIP_LOCKED) ${name}`, sink)
+      } finally {
+        clearInterval(look)
+      }
       const leastMs = Number(settings.get('log_autovacuum_min_duration'))
       const elapsed = Date.now() - began
       const whole = `${catalog.databaseName}.${catalog.namespace(table.namespace)?.name}.${table.name}`
       if (leastMs >= 0 && elapsed >= leastMs)
         server.log('info', `automatic analyze of table "${whole}": elapsed: ${(elapsed / 1000).toFixed(2)} s`, {})
+    })
+  }
+
+  const work = async (database: Oid, what: string, run: (session: ClientSession, sink: Sink) => Promise<void>) => {
+    const session = server.openWorker(database, 'autovacuum worker')
+    worker = session
+    try {
+      await run(session, { ...silentSink(session), ...UNHEARD })
     } catch (error) {
       // The session has told the log of it, as of any statement's error. There will be another round.
-      if (!(error instanceof SqlError)) server.log('warn', `could not analyze ${name}`, { err: error })
+      if (!(error instanceof SqlError)) server.log('warn', `could not ${what}`, { err: error })
     } finally {
-      clearInterval(look)
       worker = undefined
       await session.close()
     }

@@ -55,6 +55,7 @@ import { StatisticsSeen } from './statistics/statistics-seen.ts'
 import { Strings } from './strings.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
+import type { UtilityCall } from './utility.ts'
 import { Waits } from './waits.ts'
 
 export type Server = SharedBy<Backend>
@@ -789,7 +790,7 @@ export abstract class Backend implements ContextHost {
   /** Called when the session ends. */
   onClose: (() => Promise<void> | undefined) | undefined
   /** Drops temporary objects; set by what made some. */
-  dropTemporary: (() => Promise<void>) | undefined
+  dropTemporary: ((call: UtilityCall, statement: Statement) => Promise<void>) | undefined
   /** Forgets what others registered for this session (LISTEN): DISCARD ALL. */
   readonly onDiscard: (() => void)[] = []
   /** False: it has no advisory lock outside of transactions. */

@@ -183,7 +183,7 @@ export function registerControl(): void {
     return waiting === undefined ? 'SET CONSTRAINTS' : waiting.then(() => 'SET CONSTRAINTS')
   })
 
-  define('DiscardStmt', (session, node, call): MaybePromise<string> => {
+  define('DiscardStmt', (session, node, call, statement): MaybePromise<string> => {
     switch (node.target!) {
       case 'DISCARD_ALL':
         preventInBlock(session, call, 'DISCARD ALL')
@@ -194,14 +194,14 @@ export function registerControl(): void {
         session.kv.unlockSessionAll(session.pid)
         session.sequences.discard()
         session.discardHooks()
-        return session.dropTemporary?.().then(() => 'DISCARD ALL') ?? 'DISCARD ALL'
+        return session.dropTemporary?.(call, statement).then(() => 'DISCARD ALL') ?? 'DISCARD ALL'
       case 'DISCARD_PLANS':
         return 'DISCARD PLANS'
       case 'DISCARD_SEQUENCES':
         session.sequences.discard()
         return 'DISCARD SEQUENCES'
       case 'DISCARD_TEMP':
-        return session.dropTemporary?.().then(() => 'DISCARD TEMP') ?? 'DISCARD TEMP'
+        return session.dropTemporary?.(call, statement).then(() => 'DISCARD TEMP') ?? 'DISCARD TEMP'
     }
   })
 }

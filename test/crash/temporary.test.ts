@@ -1,6 +1,6 @@
 /** What a killed server has left in temporary schemas is nobody's, and goes. */
 import { expect, onTestFinished, test } from 'vitest'
-import { ask, connect } from '../support/cluster.ts'
+import { ask, connect, untilAnswer } from '../support/cluster.ts'
 import { startAlopex } from '../support/server.ts'
 
 test("no session gets a dead one's temporary tables, or waits for who clears them", async () => {
@@ -18,4 +18,19 @@ test("no session gets a dead one's temporary tables, or waits for who clears the
   for (const session of [first, second]) await expect(session.query('table k')).rejects.toMatchObject({ code: '42P01' })
   await ask(server, 'create temp table other ()')
   expect(await ask(server, "select typname from pg_type where typname in ('k', 'e')")).toEqual([])
+})
+
+test("they go by themselves, and a living session's stay", async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  await (await connect(server)).query(`create type mood as enum ('a'); create temp table dead (m mood)`)
+  await ask(server, 'alter system set autovacuum_naptime = 1')
+  await server.kill()
+  await server.start()
+  await untilAnswer(server, "select relname from pg_class where relname = 'dead'", [])
+  await ask(server, 'drop type mood')
+  const living = await connect(server)
+  await living.query('create temp table own as select 1 as n; create table t as select generate_series(1, 500)')
+  await untilAnswer(server, "select count(*)::int from pg_stats where tablename = 't'", [[1]])
+  expect((await living.query('table own')).rows).toEqual([{ n: 1 }])
 })

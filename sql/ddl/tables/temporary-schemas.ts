@@ -10,7 +10,12 @@ import type { ObjectAddress } from '../drop/depend.ts'
 
 const KINDS = ['function', 'operator', 'collation', 'search-configuration', 'search-dictionary'] as const
 
-export const sessionsOfDatabase = ({ server, databaseOid }: Backend): Backend[] =>
+interface InDatabase {
+  readonly server: Pick<Backend['server'], 'backends'>
+  readonly databaseOid: Oid
+}
+
+export const sessionsOfDatabase = ({ server, databaseOid }: InDatabase): Backend[] =>
   [...server.backends.values()].filter((other) => other.databaseOid === databaseOid)
 
 /** A schema that another transaction is making cannot be seen yet, and making it too would wait for that one's end. */
@@ -33,10 +38,10 @@ export function claimSchemaName(session: Backend, catalog: Catalog): string {
 }
 
 /** Those that no session has. */
-export function vacantSchemas(session: Backend, catalog: Catalog): Set<Oid> {
+export function vacantSchemas(place: InDatabase, catalog: Catalog): Set<Oid> {
   const temporary = [...catalog.ownAll('namespace')].filter(({ name }) => name.startsWith('pg_temp_'))
   const vacant = new Set(temporary.map(({ oid }) => oid))
-  for (const { tempNamespace } of sessionsOfDatabase(session)) vacant.delete(tempNamespace)
+  for (const { tempNamespace } of sessionsOfDatabase(place)) vacant.delete(tempNamespace)
   return vacant
 }
 

@@ -1,6 +1,7 @@
 /**
  * Temporary tables end with their session, or do what ON COMMIT says at the end of each transaction. A session drops its
- * own in a transaction of its own when it closes; what a process that died has left is dropped with a later session's first one.
+ * own in a transaction of its own when it closes; what a process that died has left is dropped with a later session's first one,
+ * or in the background.
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
@@ -77,10 +78,17 @@ export async function prepareTemporary(ddl: Ddl): Promise<void> {
   await dropAbandoned(ddl)
   prepared.add(session)
   session.onClose = () => dropAtClose(session, ddl)
-  session.dropTemporary = async () => {
-    const now = beginDdl(session, ddl.call, ddl.statement)
-    await dropTemporary(now)
-    await now.editor.settled()
+  onDiscard(session, dropTemporary)
+}
+
+/** For a worker: its DISCARD TEMP drops what dead sessions have left. */
+export const adoptAbandoned = (session: Backend): void => onDiscard(session, dropAbandoned)
+
+function onDiscard(session: Backend, drop: (ddl: Ddl) => Promise<void>): void {
+  session.dropTemporary = async (call, statement) => {
+    const ddl = beginDdl(session, call, statement)
+    await drop(ddl)
+    await ddl.editor.settled()
   }
 }
 
