@@ -338,7 +338,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       if (own !== undefined) return foundIn(this.#writes, own)
     }
     if (this.#reads !== undefined) this.#reads.add(key)
-    return this.#noted(key, this.#store.engine.get(key, this.snapshot))
+    return this.#noted(key, this.#store.range.get(key, this.snapshot))
   }
 
   /** A row that is read right after it was locked is about to be replaced: garbage collection need not look that version up. */
@@ -361,12 +361,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
       const own = this.#writes.lookup(key)
       if (own !== undefined) return foundIn(this.#writes, own)
     }
-    return this.#noted(key, this.#store.engine.get(key, this.#store.range.visible))
+    return this.#noted(key, this.#store.range.get(key, this.#store.range.visible))
   }
 
   getSeen(key: Key): Found | undefined {
     const own = this.#writes?.lookup(key)
-    return own === undefined ? this.#store.engine.get(key, this.snapshot) : foundIn(this.#writes!, own)
+    return own === undefined ? this.#store.range.get(key, this.snapshot) : foundIn(this.#writes!, own)
   }
 
   getMany(keys: readonly Key[]): Page {
@@ -601,7 +601,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #isRefilled(key: Key, written: number): boolean {
     const entry = this.#writes?.lookup(key)
     if (entry === undefined || this.#writes!.asOf(entry, written) !== undefined) return false
-    return this.#store.engine.get(key, this.#store.range.visible) === undefined
+    return this.#store.range.get(key, this.#store.range.visible) === undefined
   }
   whereWas(key: Key, { snapshot, hiddenFrom }: ReadView, wasLocked: boolean): Key | undefined {
     // Above READ COMMITTED what others have done is met by whoever changes the row.

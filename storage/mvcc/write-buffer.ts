@@ -672,7 +672,8 @@ export class WriteBuffer {
 
   /** Empty again, keeping the first chunk and leaf. */
   reset(): void {
-    this.#leaves.length = 1
+    // Setting a length leaves compiled code, even where it changes nothing.
+    if (this.#leaves.length > 1) this.#leaves.length = 1
     this.#leaves[0]!.count = 0
     if (this.#chunks.length > GIVEN_BACK_UNITS) {
       const chunks = new Set(this.#chunks.slice(1).filter((chunk) => chunk !== NO_CHUNK))
@@ -681,9 +682,9 @@ export class WriteBuffer {
       for (const { bytes } of this.#rows.chunks)
         if (bytes.length === CHUNK_UNITS * UNIT_BYTES && spareChunks.length < SPARE_CHUNKS_MAX) spareChunks.push(bytes)
     }
-    this.#chunks.length = 1
+    if (this.#chunks.length > 1) this.#chunks.length = 1
     const rows = this.#rows
-    rows.chunks.length = 1
+    if (rows.chunks.length > 1) rows.chunks.length = 1
     rows.unloaded = rows.top = 0
     rows.end = UNIT_BYTES
     this.#short = this.#top = this.#shortcuts = undefined

@@ -9,7 +9,7 @@
  * before it. A commit is acknowledged once it is visible.
  */
 
-import { type Batch, type Engine, EngineError } from '../engine/engine.ts'
+import { type Batch, type Engine, EngineError, type Found } from '../engine/engine.ts'
 import { type Key, type RangeId, type Timestamp, timestamp } from '../keys/brand.ts'
 import { type Clock, createTimestamps, type Timestamps } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
@@ -34,6 +34,8 @@ const CLOCK_AHEAD = 200 * 4096
 const IDS_AHEAD = 65_536
 /** A commit of more writes does not enter its keys in the table of recent writes. */
 const RECENT_WRITES_MAX = 4096
+/** Nor one of more than these its values. */
+const HOT_WRITES_MAX = 32
 /** A large commit becomes a batch in slices of so many writes (about 2 ms), between which everything but commits goes on. */
 const SLICE_WRITES = 4096
 /** A commit of so many bytes, or writes, goes to the log as sorted rows, where the log can take them. */
@@ -255,6 +257,11 @@ export class Range {
     return this.#nextId
   }
 
+  /** As the engine's. */
+  get(key: Key, at: Timestamp): Found | undefined {
+    return (at <= this.#visible ? this.#recent.valueAt(key, at) : undefined) ?? this.#engine.get(key, at)
+  }
+
   /** False only where `isNewerThan` is. The engine is not asked. */
   mayBeNewerThan(key: Key, at: Timestamp): boolean {
     return this.#recent.mayBeNewer(key, at)
@@ -263,7 +270,7 @@ export class Range {
   /** False when no version of the key was committed after `at`. Cheap; ask about keys whose lock is held. */
   isNewerThan(key: Key, at: Timestamp): boolean {
     if (!this.#recent.mayBeNewer(key, at)) return false
-    const newest = this.#engine.newest(key)
+    const newest = this.#recent.valueAt(key, this.#visible) ?? this.#engine.newest(key)
     return newest !== undefined && newest.timestamp > at
   }
 
@@ -383,6 +390,7 @@ export class Range {
     } else if (writes.count <= SLICE_WRITES) {
       this.#evaluate(writes, { leaf: 0, slot: 0 }, batch, at)
       batch.makesRoom = commit.makesRoom === true
+      if (batch.makesRoom) this.#recent.forgetValues()
       this.#append(batch, entry)
     } else {
       this.#isBusy = true
@@ -431,14 +439,16 @@ export class Range {
   /** Adds at most SLICE_WRITES writes from the position on; false when that was the last one. */
   #evaluate(writes: WriteBuffer, position: Position, batch: Batch, at: Timestamp): boolean {
     const recent = writes.count > RECENT_WRITES_MAX ? undefined : this.#recent
+    const isSmall = writes.count <= HOT_WRITES_MAX
     let left = SLICE_WRITES
     for (let entry = writes.entryAt(position); entry !== undefined; entry = writes.next(position)) {
       if (left-- === 0) return true
       const bytes = writes.bufferOf(entry)
       const start = writes.keyStart(entry)
       const keyBytes = writes.keyLength(entry)
-      batch.putBytes(bytes, start, keyBytes, writes.valueLength(entry), at)
-      recent?.recordBytes(bytes, start, start + keyBytes, at)
+      const valueBytes = writes.valueLength(entry)
+      batch.putBytes(bytes, start, keyBytes, valueBytes, at)
+      recent?.recordBytes(bytes, start, start + keyBytes, at, isSmall ? valueBytes : 0)
     }
     return false
   }
@@ -489,6 +499,7 @@ export class Range {
     entry.isSettled = true
     if (error !== undefined) {
       this.#untoldRefusals++
+      this.#recent.forgetValues()
       entry.error = named(kvError(error), entry)
       if (entry.error.reason.kind === 'commit-unknown') this.#undecided.add(entry.at)
       // The marks may have been in it: the next commit writes them again.
