@@ -315,10 +315,14 @@ export class ExtendedQuery implements NamedQueries {
   }
 
   describePortal(name: string): MaybePromise<{ fields: readonly Field[] | undefined; formats: readonly Format[] }> {
+    // Drivers ask before every Execute, and Bind has settled the answer.
+    const bound = this.#session.portals.get(name)
+    if (bound?.statement.isQuery === true || bound?.statement.tag === 'TransactionStmt')
+      return { fields: bound.fields, formats: bound.formats }
     return this.#binding(() => {
       const portal = this.#portal(name)
       const { statement } = portal
-      const isRun = statement.isQuery || portal.cursor !== undefined
+      const isRun = portal.cursor !== undefined
       const fields = isRun ? portal.fields : utilityFor(statement.tag)?.fields?.(this.#session, statement)
       return { fields, formats: portal.formats }
     })

@@ -69,7 +69,16 @@ export const newPortal = (
 
 export function commandTag({ prepared }: Portal, count: number): string {
   const { command } = prepared!.planned
-  return command === 'insert' ? `INSERT 0 ${count}` : `${command.toUpperCase()} ${count}`
+  return count === 1 ? TAGS_OF_ONE[command] : `${TAGS_OF_ONE[command].slice(0, -1)}${count}`
+}
+
+/** A text that is joined has to be flattened before it is sent. */
+const TAGS_OF_ONE = {
+  select: 'SELECT 1',
+  insert: 'INSERT 0 1',
+  update: 'UPDATE 1',
+  delete: 'DELETE 1',
+  merge: 'MERGE 1',
 }
 
 export interface CursorState {
