@@ -55,6 +55,8 @@ const notCarried = (by: string) => ({
     UNION ALL SELECT FROM ${COLUMNS} AND EXISTS (SELECT FROM aclexplode(attacl) WHERE grantor <> relowner)`,
   'rights on built-in functions and tables': `${grantedIn('pg_proc', 'proacl')} UNION ALL SELECT FROM ${grantedIn('pg_class', 'relacl')}
     AND o.oid NOT IN (SELECT c.oid FROM ${RELATIONS})`,
+  'tokens for HTTP and gRPC':
+    "pg_db_role_setting, unnest(setconfig) setting WHERE starts_with(setting, 'alopex_token.')",
   'default privileges': 'pg_default_acl',
   'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
     AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,

@@ -6,13 +6,15 @@
  *     switch    what is missing of those, and then for all databases together: compare ─▶ no more writes ─▶ the new address
  *     undo      the source as it was
  */
+
 import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import { quoted } from '../../server/transfer/formats.ts'
 import { explained } from '../printing.ts'
 import { addressText, Connections, column, isPassing, withConnections } from './connections.ts'
 import { databaseRights, isEmpty } from './definitions.ts'
-import { Migration, openSource, type Route } from './migration.ts'
+import { takeGate } from './gate.ts'
+import { Migration, openSource, type Route, UNDONE } from './migration.ts'
 import { requireOwnSchemas } from './own-schemas.ts'
 import { copyRoles } from './roles.ts'
 
@@ -61,7 +63,8 @@ export async function migrate(plan: Plan): Promise<void> {
 export async function undo(from: pg.ClientConfig, say: (line: string) => void): Promise<void> {
   await withConnections(async (connections) => {
     for (const database of await databasesOf(connections, from)) {
-      const [source] = await openSource(connections, { ...from, database })
+      const [source, client] = await openSource(connections, { ...from, database })
+      await takeGate(client)
       const state = await source.state()
       await source.resumeWrites()
       await source.release()
@@ -191,6 +194,8 @@ class Run {
   #failure: unknown
   /** Or has prepared that. */
   #hasStoppedWrites = false
+  /** Its session at the source (gate.ts). */
+  #keeper: number | undefined
 
   constructor(route: Route, signal: AbortSignal, isAnew: boolean) {
     this.#route = route
@@ -244,11 +249,12 @@ class Run {
   /** False: there is nothing left to do. */
   async prepareSwitch(): Promise<boolean> {
     const migration = await this.#open(true)
+    this.#keeper = await migration.takeGate()
     const state = await migration.source.state()
     if (migration.phase === 'switched') {
-      if (state === 'open')
-        throw new Error('the switch was undone, and the source has taken writes since: drop the target database')
-      return true
+      if (state !== 'open') return true
+      this.#migration = undefined
+      throw new Error(UNDONE)
     }
     if (state === 'moved') {
       this.#route.say(
@@ -314,7 +320,13 @@ class Run {
   async #resumeWrites(): Promise<string | undefined> {
     if (!this.#hasStoppedWrites) return undefined
     try {
-      await withConnections(async (connections) => (await openSource(connections, this.#route.from))[0].resumeWrites())
+      await withConnections(async (connections) => {
+        const [source, client] = await openSource(connections, this.#route.from)
+        await takeGate(client, this.#keeper)
+        // A later switch may have come to its end meanwhile.
+        if ((await source.state()) === 'moved') throw new Error('another command has moved it')
+        await source.resumeWrites()
+      })
       return 'The source takes writes again.'
     } catch (error) {
       return `The source may refuse writes (${(error as Error).message}): --switch goes on, and --undo takes it back.`

@@ -35,6 +35,7 @@ import {
 } from './definitions.ts'
 import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
+import { takeGate } from './gate.ts'
 import { leftByMigration } from './left-behind.ts'
 import { advance, dropProgress, noteSwitched, type Progress, readProgress, writeProgress } from './progress.ts'
 import { redefined, type Source } from './source.ts'
@@ -50,6 +51,8 @@ const PACE_MS = 50
 const IDLE_MS = 1000
 /** While catching up, a source that is silent for so long is asked how far it has come. */
 const HASTE_MS = 5
+
+export const UNDONE = 'the switch was undone, and the source has taken writes since: drop the target database'
 
 export interface Route {
   readonly from: pg.ClientConfig
@@ -271,6 +274,10 @@ export class Migration {
 
   // ── The switch ─────────────────────────────────────────────────────────────────────────────────────────────────
 
+  takeGate(): Promise<number> {
+    return takeGate(this.#from)
+  }
+
   /** While the source takes writes: the target is brought exactly to a snapshot of the source, and both are read. */
   async compareAtSnapshot(): Promise<void> {
     const { say } = this.#route
@@ -376,17 +383,30 @@ export class Migration {
   async leave(error: unknown): Promise<string | undefined> {
     if (this.#progress === undefined) return undefined
     const { name, phase } = this.#progress
-    if (phase === 'switched') return 'The target has everything: run --switch again, to end the switch.'
+    if (phase === 'switched') return await this.#afterSwitch()
     const kept = this.source.kept(name)
     if (phase === 'following' && !(error instanceof BrokenOff))
       return `The same command goes on from here; until then, or --undo, ${kept}.`
     const again = error instanceof BrokenOff ? '--anew empties the target database, and begins again.' : undefined
     try {
-      await withConnections(async (connections) => (await openSource(connections, this.#route.from))[0].release(name))
+      await this.#atSource((source) => source.release(name))
       return again
     } catch (failure) {
       return `The source could not be tidied up (${(failure as Error).message}): until --undo, ${kept}.`
     }
+  }
+
+  async #afterSwitch(): Promise<string> {
+    try {
+      const isUndone = (await this.#atSource((source) => source.state())) === 'open'
+      return isUndone ? UNDONE : 'The target has everything: run --switch again, to end the switch.'
+    } catch (failure) {
+      return `The source does not answer (${(failure as Error).message}): run --switch again, to end the switch.`
+    }
+  }
+
+  #atSource<T>(use: (source: Source) => Promise<T>): Promise<T> {
+    return withConnections(async (connections) => use((await openSource(connections, this.#route.from))[0]))
   }
 }
 

@@ -177,6 +177,24 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'refilled', 'table t')).toBe('2\n')
   })
 
+  test('a switch that is undone while it waits for the target fails', { timeout: LIMIT_MS }, async () => {
+    await make('undone', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
+    await migrate('undone', '--live').isCurrent()
+    const reader = await session(target, 'undone')
+    await reader.query('begin; table t')
+    const switching = migrate('undone', '--switch')
+    await untilWaiting(target)
+    expect(await migrate('undone', '--undo').ended).toEqual({
+      code: 0,
+      said: expect.stringContaining('takes writes again'),
+    })
+    await run(source, 'undone', 'insert into t values (1)')
+    await reader.query('commit')
+    const { code, said } = await switching.ended
+    expect([code, said]).toEqual([1, expect.not.stringContaining('has everything')])
+    expect(await run(source, 'undone', 'insert into t values (2); table t')).toBe('1\n2\n')
+  })
+
   test('a column that is replaced after the comparison stops the switch', { timeout: LIMIT_MS }, async () => {
     await make(
       'replaced',
