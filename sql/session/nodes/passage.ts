@@ -241,9 +241,10 @@ export class Passage {
   connect(): Promise<Line | undefined> {
     const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
+    if (!this.#beganDistributed) settings.fixMeaning()
     // A session that has run nothing anywhere has no other half to agree with.
     const isUnused = this.passesAll && this.#beganDistributed && !this.#hasLeft
-    const defaults = isUnused ? undefined : [...settings.ofCatalog()]
+    const defaults = isUnused ? undefined : [...settings.defaults()]
     const caller = {
       user,
       database,

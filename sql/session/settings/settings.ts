@@ -27,6 +27,16 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
   'xmloption',
   'standard_conforming_strings',
 ])
+/** What texts mean and how values are shown: these must not depend on the node that answers. */
+export const OF_MEANING: ReadonlySet<string> = new Set([
+  ...OF_LITERALS,
+  ...Object.keys(TRIGRAM_FIELDS),
+  'search_path',
+  'default_text_search_config',
+  'bytea_output',
+  'extra_float_digits',
+  'xmlbinary',
+])
 /** Sessions share kept statements only where they agree in these: what plans are chosen by, and what texts are read by. */
 const isOfPlans = (name: string): boolean => name.startsWith('enable_') || OF_PLANS.has(name)
 const OF_PLANS: ReadonlySet<string> = new Set([
@@ -63,6 +73,8 @@ export interface Place {
     | 'override'
   readonly file?: string
   readonly line?: number
+  /** The session has a half on another node: no reload changes it. */
+  readonly isFixed?: true
 }
 /** Those of the whole server: a reload may change them. */
 const OF_SERVER: ReadonlySet<Place['source']> = new Set([
@@ -166,7 +178,7 @@ export class SessionSettings {
       const definition = settingDefinition(name)
       const base = this.#base.get(name)
       if (name === 'role' || (definition !== undefined && !mayChange(definition))) continue
-      if (base !== undefined && !OF_SERVER.has(base.place.source)) continue
+      if (base !== undefined && (base.place.isFixed || !OF_SERVER.has(base.place.source))) continue
       const layer = next.get(name)
       if (definition === undefined) {
         this.#reloadCustom(name, layer)
@@ -262,9 +274,20 @@ export class SessionSettings {
   *ofStart(): Iterable<readonly [name: string, value: string]> {
     for (const [name, { value, place }] of this.#base) if (place.source === 'client') yield [name, value]
   }
-  /** What its database and role had set at that time. */
-  *ofCatalog(): Iterable<Layer> {
-    for (const [name, { value, place }] of this.#base) if (OF_CATALOG.has(place.source)) yield [name, value, place]
+  /** Before the session gets a half on another node, whose files and time zone may say otherwise. */
+  fixMeaning(): void {
+    for (const name of OF_MEANING) {
+      const { value, place } = this.#base.get(name) ?? {
+        value: settingDefinition(name)!.boot,
+        place: { source: 'default' },
+      }
+      if (OF_SERVER.has(place.source)) this.#base.set(name, { value, place: { ...place, isFixed: true } })
+    }
+  }
+  /** What its database and role had set at the login, and what is fixed. */
+  *defaults(): Iterable<Layer> {
+    for (const [name, { value, place }] of this.#base)
+      if (place.isFixed || OF_CATALOG.has(place.source)) yield [name, value, place]
   }
   *customNames(): Iterable<string> {
     yield* this.#custom.keys()
