@@ -282,10 +282,7 @@ class Run {
   }
 
   async stopWrites(): Promise<void> {
-    if (this.#migration?.phase !== 'following') return
-    await this.#migration.source.stopWrites()
-    await this.#migration.catchUp()
-    await this.#migration.compareRest()
+    if (this.#migration?.phase === 'following') await this.#migration.stopWrites()
   }
 
   async complete(): Promise<void> {

@@ -44,6 +44,8 @@ import { redefined, type Source } from './source.ts'
 const [WRITING, WANTED] = ['1634496368, 1', '1634496368, 2']
 /** The session of a process that was killed has ended by then. */
 const LOCK_MS = 5000
+/** While the source is closed, a session at the target may be in the way for so long. */
+const HELD_UP_MS = 10_000
 /** How often definitions are compared where the source does not say that they have changed. */
 const COMPARE_MS = 5000
 /** Changes gather for so long at least: a commit of many costs the target less than many commits. */
@@ -325,8 +327,25 @@ export class Migration {
     await this.#to.query('COMMIT')
   }
 
-  /** The source takes no writes. Throws where the target is not its equal. */
-  async compareRest(): Promise<void> {
+  /** Throws where the target is not the source's equal then. */
+  async stopWrites(): Promise<void> {
+    await this.source.stopWrites()
+    await this.#promptly(async () => {
+      await this.catchUp()
+      await this.#compareRest()
+    })
+  }
+
+  async #promptly(work: () => Promise<void>): Promise<void> {
+    await this.#to.query(`SET lock_timeout = ${HELD_UP_MS}`)
+    await work().catch((error: pg.DatabaseError) => {
+      if (error.code !== '55P03') throw error
+      throw new Error(`a transaction at the target has held up the switch for ${HELD_UP_MS / 1000} s: end it first`)
+    })
+    await this.#to.query('SET lock_timeout = 0')
+  }
+
+  async #compareRest(): Promise<void> {
     if (!this.source.tellsDefinitions) await this.#compareDefinitions()
     const stored = await this.source.storedAs()
     const isKnown = (table: Table): boolean =>
@@ -365,8 +384,10 @@ export class Migration {
   /** From here on there is no way back but `--undo`. */
   async complete(): Promise<void> {
     await this.#to.query('BEGIN')
-    await finish(this.#from, this.#to, this.#progress!.definitions)
-    await noteSwitched(this.#to)
+    await this.#promptly(async () => {
+      await finish(this.#from, this.#to, this.#progress!.definitions)
+      await noteSwitched(this.#to)
+    })
     await this.#to.query('COMMIT')
     this.#progress = { ...this.#progress!, phase: 'switched' }
   }

@@ -184,15 +184,29 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await reader.query('begin; table t')
     const switching = migrate('undone', '--switch')
     await untilWaiting(target)
+    switching.child.kill('SIGSTOP')
     expect(await migrate('undone', '--undo').ended).toEqual({
       code: 0,
       said: expect.stringContaining('takes writes again'),
     })
     await run(source, 'undone', 'insert into t values (1)')
     await reader.query('commit')
+    switching.child.kill('SIGCONT')
     const { code, said } = await switching.ended
     expect([code, said]).toEqual([1, expect.not.stringContaining('has everything')])
     expect(await run(source, 'undone', 'insert into t values (2); table t')).toBe('1\n2\n')
+  })
+
+  test('a reader at the target does not keep the source closed', { timeout: LIMIT_MS }, async () => {
+    await make('held', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
+    await migrate('held', '--live').isCurrent()
+    const reader = await session(target, 'held')
+    await reader.query('begin; table t')
+    expect((await migrate('held', '--switch').ended).said).toMatch(/has held up the switch.*takes writes again/s)
+    await run(source, 'held', 'insert into t values (1)')
+    await reader.query('commit')
+    expect((await migrate('held', '--switch').ended).code).toBe(0)
+    expect(await run(target, 'held', 'table t')).toBe('1\n')
   })
 
   test('a column that is replaced after the comparison stops the switch', { timeout: LIMIT_MS }, async () => {
