@@ -29,9 +29,12 @@ export const BATCH_ROWS = 1024
 /** How many rows a join gathers for its next batch: few at first, for a LIMIT above may want no more, and finding them may be dear. */
 export const grownBatch = (rows: number): number => Math.min(BATCH_ROWS, rows * 2)
 
-/** The size of the next batch, cut so that one ends with the row that a LIMIT needs last. `given`: rows so far. */
+/**
+ * The size of the next batch, cut so that one ends with the row that a LIMIT needs last. Behind it batches grow from a few rows on: a
+ * queue's reader has mostly skipped just those of the other readers. `given`: rows so far.
+ */
 export const upToFirst = (size: number, given: number, firstRows = 0): number =>
-  given < firstRows ? Math.min(size, firstRows - given) : size
+  firstRows <= 0 ? size : Math.min(size, given < firstRows ? firstRows - given : given * 6)
 
 export class Pause {
   /** What to wait for; undefined: the time slice is over, let others run. */

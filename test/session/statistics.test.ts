@@ -202,3 +202,18 @@ test('notifications are counted once committed, and fill the queue until they ar
   await db.ask('commit', 'listener')
   expect(await figures()).toMatch(/^t\|f/)
 })
+
+test('a LIMIT reads its rows, and only a few more for those that are locked', async () => {
+  await db.ask('create table jobs (id int primary key); insert into jobs select generate_series(1, 5000); analyze jobs')
+  const read = async () =>
+    Number.parseInt(
+      await db.ask("select seq_tup_read + idx_tup_fetch from pg_stat_user_tables where relname = 'jobs'"),
+      10,
+    )
+  const take = 'select id from jobs order by id limit 1 for update skip locked'
+  await db.ask(`begin; ${take}`, 'worker')
+  expect(await read()).toBe(1)
+  expect(await db.ask(take)).toMatch(/^2\n/)
+  expect(await read()).toBeLessThan(10)
+  await db.ask('rollback', 'worker')
+})

@@ -39,7 +39,15 @@ import type { Counters, RelationCounters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import { CodeWriter } from '../expression/generate.ts'
-import { type Execution, type MutableRow, Pause, type RowBatch, SLICE_OVER, type Steps } from '../operator.ts'
+import {
+  type Execution,
+  type MutableRow,
+  Pause,
+  type RowBatch,
+  SLICE_OVER,
+  type Steps,
+  upToFirst,
+} from '../operator.ts'
 import { nextRows } from '../pace.ts'
 import { isReadAbove } from '../plan-walk.ts'
 import { boundsOf, type IndexScan, indexSource, prefixKey } from './index-bounds.ts'
@@ -80,6 +88,7 @@ export class ScanSource {
   readonly passing: PassingIndex | undefined
   /** Where the start of each row is all that is read of it. */
   readonly valueBytes: number | undefined
+  readonly firstPageRows: number
   /** Of an index scan, from its first run on. */
   #openIndex: ((x: Execution) => Pages) | undefined
   readonly #filter: Expression | undefined
@@ -100,6 +109,8 @@ export class ScanSource {
     this.index = plan.kind === 'index-scan' ? indexSource(plan, table, env) : undefined
     const isLarge = plan.kind === 'seq-scan' || plan.estimate.rows >= NARROW_ROWS_MIN
     this.valueBytes = isLarge && !plan.withKey ? leadingBytes(this.layout, plan.wanted) : undefined
+    const isLimited = plan.filter === undefined && env.isDrained !== true
+    this.firstPageRows = isLimited ? upToFirst(FIRST_ROWS, 0, env.firstRows) : FIRST_ROWS
     this.#often = env.mode === 'often' ? env : { ...env, mode: 'often' }
     // Only generated code reads stamps.
     this.#env = plan.wanted.some(isVersionColumn) ? this.#often : env
@@ -164,7 +175,7 @@ export class ScanSource {
   *scanned(x: Execution, scanner: Scanner, reading: Reading): Steps {
     const counted = this.counted(x)
     try {
-      for (let want = FIRST_ROWS, page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
+      for (let want = this.firstPageRows, page = scanner.next(want); page !== undefined; page = scanner.next(want)) {
         const began = performance.now()
         counted.rowsRead += page.count
         const out = this.rowsOf(x, reading, page)

@@ -246,12 +246,13 @@ class PageCursor implements Cursor {
   readonly #x: Execution
   readonly #reading: Reading
   readonly #pages: Pages
-  #rows = FIRST_ROWS
+  #rows: number
   /** Rows still to be passed over; only without a filter. */
   #unwanted: number
 
   constructor(source: ScanSource, x: Execution, unwanted = 0) {
     this.#unwanted = unwanted
+    this.#rows = source.firstPageRows
     this.#source = source
     this.#x = x
     this.#reading = source.reading(x)
@@ -266,7 +267,7 @@ class PageCursor implements Cursor {
       if (page === undefined || page instanceof Pause) return page
       this.#unwanted = Math.max(0, unwanted - page.count)
       if (unwanted > 0 && page.count <= unwanted) continue
-      this.#rows = BATCH_ROWS
+      this.#rows = Math.min(BATCH_ROWS, this.#rows * 8)
       const out = this.#source.rowsOf(this.#x, reading, page)
       if (out.length > unwanted) return unwanted > 0 ? out.slice(unwanted) : out
     }
