@@ -67,6 +67,25 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
 
   const withoutFiles = (asked: string) => clients[1]!.query(`set local temp_file_limit = 0; ${asked}`)
 
+  test('a condition over thirty tables makes no product of them', async () => {
+    const names = Array.from({ length: 30 }, (_, place) => `d${place}`)
+    const asked = `select count(*) from large f ${names.map((name) => `join small ${name} on ${name}.id = f.h`).join(' ')}
+      where ${names.map((name) => `${name}.few = 1`).join(' or ')}`
+    await withoutFiles(asked)
+    await expectSame(asked)
+  })
+
+  test('a chain of UNIONs drops the same duplicates, however long it is', async () => {
+    await expectSame(`${Array.from({ length: 1200 }, (_, place) => `select ${place % 7}`).join(' union ')} order by 1`)
+    const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`
+    const by = oneOf('union', 'union', 'union all', 'except all')
+    const chain = text`select count(*) from (${branch} ${by} ${branch} ${by} ${branch} ${by} ${branch}) rows`
+    await fc.assert(fc.asyncProperty(chain, expectSame), { seed: 18, numRuns: 100 })
+    await expectSame(
+      `select count(*) from (select letter from small union select 'B' union select 'c' collate "C") rows`,
+    )
+  })
+
   test.each(Object.entries({ chained, differing, firstGroups }))('the rows are PostgreSQL’s: %s', async (_, query) => {
     for (const asked of fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 60) })) await expectSame(asked)
   })

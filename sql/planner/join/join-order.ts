@@ -28,12 +28,18 @@ export function connectedFirst(
   rows: (member: Member) => number,
 ): Member[] {
   const bySize = members.map((member) => ({ member, rows: rows(member) })).sort((a, b) => a.rows - b.rows)
-  const sets = conditions.map(relationsIn)
+  const sets = conditions.map((e) => [...relationsIn(e)])
   const inside = new Set<number>()
   const pooled = new Set(members.flatMap((member) => [...member.relations]))
   const isReady = ({ needs }: Member): boolean => [...needs].every((each) => inside.has(each) || !pooled.has(each))
+  // A condition that waits for yet other members joins nothing.
   const isJoined = ({ relations }: Member): boolean =>
-    sets.some((set) => [...set].some((each) => inside.has(each)) && [...set].some((each) => relations.has(each)))
+    sets.some(
+      (set) =>
+        set.every((each) => inside.has(each) || relations.has(each) || !pooled.has(each)) &&
+        set.some((each) => inside.has(each)) &&
+        set.some((each) => relations.has(each)),
+    )
   const ordered: Member[] = []
   while (bySize.length > 0) {
     const joined = bySize.findIndex(({ member }) => isReady(member) && isJoined(member))

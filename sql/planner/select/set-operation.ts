@@ -45,16 +45,12 @@ export function planSetTree(
     )
     return passOuter(level, child, plan)
   }
-  const left = cast(planSetTree(level, query, tree.left, planQuery, merging), tree.leftCasts, tree.columns)
+  const first = tree.kind === 'union' && !tree.all ? withDuplicates(tree) : tree.left
+  const left = cast(planSetTree(level, query, first, planQuery, merging), tree.leftCasts, tree.columns)
   const right = cast(planSetTree(level, query, tree.right, planQuery, merging), tree.rightCasts, tree.columns)
   const total = left.estimate.totalCost + right.estimate.totalCost
   if (tree.kind === 'union') {
-    const inputs = [
-      ...(tree.left.kind !== 'leaf' && tree.left.kind === 'union' && tree.left.all && tree.all && left.kind === 'append'
-        ? left.inputs
-        : [left]),
-      right,
-    ]
+    const inputs = [...(first.kind === 'union' && first.all && left.kind === 'append' ? left.inputs : [left]), right]
     const rows = left.estimate.rows + right.estimate.rows
     const append: Plan = {
       kind: 'append',
@@ -87,6 +83,13 @@ export function planSetTree(
       width: tree.columns.length * 8,
     },
   }
+}
+
+/** The left branch of a UNION. A chain of them drops its duplicates once, at the end, as far as the same rows are equal all along. */
+function withDuplicates({ left, leftCasts, columns }: Exclude<SetOperation, { kind: 'leaf' }>): SetOperation {
+  if (left.kind !== 'union' || leftCasts !== undefined) return left
+  const isAlike = left.columns.every((column, i) => column.collation === columns[i]!.collation)
+  return isAlike ? { ...left, all: true, left: withDuplicates(left) } : left
 }
 
 const distinctPlan = (input: Plan): Plan => ({
