@@ -37,6 +37,7 @@ export const OF_MEANING: ReadonlySet<string> = new Set([
   'extra_float_digits',
   'xmlbinary',
 ])
+const ISOLATION = 'default_transaction_isolation'
 /** Sessions share kept statements only where they agree in these: what plans are chosen by, and what texts are read by. */
 const isOfPlans = (name: string): boolean => name.startsWith('enable_') || OF_PLANS.has(name)
 const OF_PLANS: ReadonlySet<string> = new Set([
@@ -276,7 +277,9 @@ export class SessionSettings {
   }
   /** Before the session gets a half on another node, whose files and time zone may say otherwise. */
   fixMeaning(): void {
-    for (const name of OF_MEANING) {
+    // Where this node asks for no level, the other may.
+    const isStrict = (this.#base.get(ISOLATION)?.value ?? 'read committed') !== 'read committed'
+    for (const name of isStrict ? [...OF_MEANING, ISOLATION] : OF_MEANING) {
       const { value, place } = this.#base.get(name) ?? {
         value: settingDefinition(name)!.boot,
         place: { source: 'default' },
