@@ -167,7 +167,12 @@ export function createEstimator(
       )
     }
     if (isUnique(e, relations)) return rows
-    return Math.max(1, Math.min(rows, catalogValues(e, relations) ?? 200))
+    return Math.max(1, Math.min(rows, catalogValues(e, relations) ?? remainders(e) ?? 200))
+  }
+  const remainders = (e: Expression): number | undefined => {
+    if (e.kind !== 'call' || e.operator === undefined || !INTEGERS.has(e.type)) return undefined
+    const divisor = catalog.operator(e.operator)?.name === '%' ? e.args[1] : undefined
+    return divisor?.kind === 'const' && INTEGERS.has(divisor.type) ? Math.abs(Number(divisor.value)) : undefined
   }
 
   /** Among the rows of its own table. */
@@ -329,6 +334,7 @@ export function createEstimator(
   /** x > a AND x < b on one column is a range of its own. */
   const combineRanges = (args: readonly Expression[], relations: readonly Relation[]): number => {
     let product = 1
+    let guesses = 0
     const sides = new ExpressionList()
     /** Of each expression, the least share of its lower bounds and that of its upper ones. */
     const bounds: [lower: number | undefined, upper: number | undefined][] = []
@@ -336,7 +342,7 @@ export function createEstimator(
       const side = args.length < 2 ? undefined : rangeSide(arg)
       const share = selectivity(arg, relations)
       if (side === undefined) {
-        product *= share
+        product *= args.length > 1 && isGuessedJoin(arg, relations) && guesses++ > 0 ? Math.max(share, RANGE) : share
         continue
       }
       sides.addOnce(side)
@@ -353,6 +359,11 @@ export function createEstimator(
     })
     return product
   }
+  /** It compares computed values of which nothing is known. Two such guesses together would pass for a key. */
+  const isGuessedJoin = (e: Expression, relations: readonly Relation[]): boolean =>
+    e.kind === 'call' &&
+    relationsIn(e).size > 1 &&
+    e.args.every((side) => !isOwnColumn(side) && columnStatistics(side, relations) === undefined)
   const rangeSide = (e: Expression): Expression | undefined => {
     if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
     const name = catalog.operator(e.operator)?.restriction ?? ''
@@ -376,7 +387,8 @@ export function createEstimator(
         if (relationsIn(left).size > 0 && relationsIn(right).size > 0) {
           const present = (1 - nulls(left, relations)) * (1 - nulls(right, relations))
           // A mere guess for one side yields to what statistics say of the other.
-          const isGuessed = (e: Expression): boolean => isOwnColumn(e) && !isOfTable(e, relations)
+          const isGuessed = (e: Expression): boolean =>
+            isOwnColumn(e) ? !isOfTable(e, relations) : columnStatistics(e, relations) === undefined
           const sides = [left, right].filter(
             (e, at, both) => !isGuessed(e) || !columnStatistics(both[1 - at]!, relations),
           )

@@ -75,6 +75,22 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     await expectSame(asked)
   })
 
+  test.each([
+    'join large y on y.id = o.b where x.id & 1 = y.id & 1 and x.id & 2 = y.id & 2',
+    `join large y on y.id = coalesce(o.b, x.id) ${[...'abcdefgh'].map((name) => `join small ${name} on ${name}.id = y.id & 31`).join(' ')}`,
+  ])('no step has many more rows than the tables: %#', async (rest) => {
+    const asked = `select count(*) from large o join large x on x.id = o.h ${rest}`
+    const { rows } = await clients[1]!
+      .query(`set local statement_timeout = '1min'; explain analyze ${asked}`)
+      .then((results) => [results].flat()[1]!)
+    const counts = Array.from(
+      JSON.stringify(rows).matchAll(/rows=(\d+) loops=(\d+)/g),
+      ([, count, loops]) => Number(count) * Number(loops),
+    )
+    expect(Math.max(...counts)).toBe(6000)
+    await expectSame(asked)
+  })
+
   test('a chain of UNIONs drops the same duplicates, however long it is', async () => {
     await expectSame(`${Array.from({ length: 1200 }, (_, place) => `select ${place % 7}`).join(' union ')} order by 1`)
     const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`

@@ -4,7 +4,7 @@
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { relationsIn } from '../conditions.ts'
-import { type Path, rowsOf } from '../path.ts'
+import { costOf, type Path, rowsOf } from '../path.ts'
 import { type EqualColumns, equalColumns, equalityBetween } from './equal-columns.ts'
 import {
   cheapest,
@@ -19,6 +19,7 @@ import {
 /** Sets of members are bits of one number. */
 export const POOL_MEMBERS_MAX = 28
 const COST_TIE = 1e-9 // costs nearer to each other than this are the same
+const DETOUR = 10 // a join that costs so many times its scans may have begun at the wrong end
 const DP_RELATIONS = 9 // subsets to look at double with each; above it the order is found greedily
 
 /** From the smallest member on, the smallest of those that a condition joins to what stands before; needs are met by then. */
@@ -196,21 +197,23 @@ const isChained = (pool: Pool, outer: number, bit: number): boolean =>
   isConnected(pool, outer, bit) ||
   pool.chains.some(({ links }) => links.some(({ fromBit, toBit }) => toBit === bit && (fromBit & outer) !== 0))
 
-/** From the smallest member on, each time the one that joins most cheaply; those without a condition last. */
+/**
+ * From the smallest member on, each time the one that joins most cheaply; those without a condition last. That can lead into a product
+ * which another beginning avoids: the others are tried, the largest first, while the plan costs much more than reading all members.
+ */
 function greedily(pool: Pool): Path {
-  const left = new Set(pool.members)
-  let path: Path | undefined
-  let inside = 0
-  for (const member of pool.members) {
-    if (member.neededBits !== 0) continue
-    const start = cheapest(member.paths([], pool.available, pool.slotOf))
-    if (path !== undefined && rowsOf(path) <= rowsOf(start)) continue
-    path = start
-    inside = member.bit
-  }
-  invariant(path !== undefined, 'a LATERAL reference cannot be met')
-  for (const member of left) if (member.bit === inside) left.delete(member)
-  return joinOthers(pool, path, inside, left, false)
+  const starts = pool.members
+    .filter((member) => member.neededBits === 0)
+    .map((member) => ({ member, path: cheapest(member.paths([], pool.available, pool.slotOf)) }))
+    .sort((a, b) => rowsOf(a.path) - rowsOf(b.path))
+  invariant(starts.length > 0, 'a LATERAL reference cannot be met')
+  const from = ({ member, path }: (typeof starts)[number]): Path =>
+    joinOthers(pool, path, member.bit, new Set(pool.members.filter((other) => other !== member)), false)
+  const reading = starts.reduce((sum, { path }) => sum + costOf(path), 0)
+  let best = from(starts.shift()!)
+  while (starts.length > 0 && costOf(best) > DETOUR * reading && pool.c.level.mayPlanAgain(best.plan))
+    best = cheapest([best, from(starts.pop()!)])
+  return best
 }
 
 /** The cheapest of those that are left, one after the other. `ordered`: only by joins that keep the order of `start`. */
