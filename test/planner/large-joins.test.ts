@@ -91,6 +91,41 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     await expectSame(asked)
   })
 
+  test('a nested loop that gets many outer rows finds the same partners', async () => {
+    const equal = oneOf(
+      'y.i = x.b',
+      'x.h = y.b',
+      'y.n = x.n',
+      'y.s = x.v',
+      'y.v = x.s',
+      'y.letter = x.letter',
+      'y.few = x.few',
+      'y.b = x.id + 1',
+      'y.n = x.i',
+      'y.i = y.few',
+      'y.real = x.id::float8',
+      'y.padded = x.v::char(3)',
+      'y.h = x.b * 5000000000000000',
+      'x.few < y.few',
+    )
+    const other = '(select *, id::real as real, s::char(5) as padded from large where id < 200 offset 0) y'
+    const query = fc.oneof(
+      text`select count(*), sum(x.id * y.id) from small x ${oneOf('join', 'left join', 'right join')} ${oneOf(other)} on ${equal} and ${equal}`,
+      text`select count(*), sum(id) from small x where ${oneOf('', 'not')} exists (select from ${oneOf(other)} where ${equal})`,
+    )
+    await clients[1]!.query(
+      "begin; set local work_mem = '16MB'; set local enable_hashjoin = off; set local enable_mergejoin = off",
+    )
+    try {
+      await fc.assert(fc.asyncProperty(query, expectSame), { seed: 15, numRuns: 200 })
+      // Pair by pair these would be 2.5 billion comparisons.
+      await clients[1]!.query("set local statement_timeout = '10s'")
+      await expectSame('select count(*) from crowd x join crowd y on x.g = y.g')
+    } finally {
+      await clients[1]!.query('rollback')
+    }
+  })
+
   test('a chain of UNIONs drops the same duplicates, however long it is', async () => {
     await expectSame(`${Array.from({ length: 1200 }, (_, place) => `select ${place % 7}`).join(' union ')} order by 1`)
     const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`

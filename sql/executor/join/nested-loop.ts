@@ -32,6 +32,7 @@ import { compileKept } from '../rescan.ts'
 import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
+import { type Candidates, compileLoopIndex, INDEXED_FROM } from './loop-index.ts'
 import { rememberingRuns } from './remembered.ts'
 import { type SlotJoin, SlotLoop } from './slot-loop.ts'
 
@@ -110,6 +111,14 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     return rows
   }
 
+  let index: { readonly make: ReturnType<typeof compileLoopIndex> } | undefined
+  function* hashed(x: Execution, store: RowStore): Generator<Pause, Candidates | undefined, undefined> {
+    const batches = store.batches()
+    if (store.count < INDEXED_FROM.rows || !Array.isArray(batches)) return undefined
+    index ??= { make: compileLoopIndex(plan.on, outerWidth, env) }
+    return index.make && (yield* index.make(x, batches))
+  }
+
   /** Without `given`, the inner side is read when the first outer row has come. */
   function* kept(x: Execution, outerSteps: Iterable<Step>, given?: RowStore, growing?: Replay): Steps {
     const matches = on.bind(x)
@@ -119,6 +128,8 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     const marks = join === 'right' || join === 'full'
     let out: RowBatch = []
     let full = 1
+    let passes = 0
+    let candidates: Candidates | undefined
     for (const step of outerSteps) {
       if (step instanceof Pause) {
         yield step
@@ -127,9 +138,10 @@ function loops(plan: NestedLoop, env: CompileEnv) {
       store ??= yield* readInner(x)
       if (marks) matched ??= new Uint8Array(store.count)
       for (const row of step) {
+        if (++passes === INDEXED_FROM.passes && !marks && growing === undefined) candidates = yield* hashed(x, store)
         let found = false
         let at = 0
-        scan: for (const batch of growing?.read(false) ?? store.batches()) {
+        scan: for (const batch of candidates?.(row) ?? growing?.read(false) ?? store.batches()) {
           if (batch instanceof Pause) {
             yield batch
             continue

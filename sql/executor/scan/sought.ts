@@ -69,7 +69,8 @@ function soughtUnder(scan: Plan, filter: Expression | undefined, env: Terms): So
   // Its calls would be missed for the rows that are passed over.
   if (filter !== undefined && isVolatileExpression(filter, env.catalog)) return undefined
   const conditions = filter === undefined ? [] : conditionsOf(filter)
-  const own = conditions.flatMap((e) => equalitiesIn(e, env))
+  const sides: Sides = { isKey: (e) => isMadeOf(e, 'column', env), isValue: (e) => isMadeOf(e, 'outer', env) }
+  const own = conditions.flatMap((e) => equalitiesIn(e, env, sides))
   const first = conditions.findIndex((e) => !isMadeOf(e, 'column', env))
   const guards = first < 0 ? conditions : conditions.slice(0, first)
   const join = own.length === 0 && env.probing?.outer === scan ? env.probing : undefined
@@ -95,14 +96,16 @@ function soughtUnder(scan: Plan, filter: Expression | undefined, env: Terms): So
   }
 }
 
-const conditionsOf = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(conditionsOf) : [e])
+export const conditionsOf = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.flatMap(conditionsOf) : [e])
 
-function equalitiesIn(e: Expression, env: Terms): Equality[] {
+type Sides = Record<'isKey' | 'isValue', (e: Expression) => boolean>
+
+export function equalitiesIn(e: Expression, env: Terms, { isKey, isValue }: Sides): Equality[] {
   if (e.kind !== 'call' || e.operator === undefined || !isPure(e, env)) return []
   const operator = env.catalog.operator(e.operator)
   if (operator?.name !== '=' || env.catalog.btreeStrategy(e.operator)?.strategy !== EQUAL) return []
-  const key = e.args.find((arg) => isMadeOf(arg, 'column', env))
-  const value = e.args.find((arg) => isMadeOf(arg, 'outer', env))
+  const key = e.args.find(isKey)
+  const value = e.args.find(isValue)
   return key === undefined || value === undefined ? [] : hashable(key, value, operator.left, operator.right, env)
 }
 
@@ -113,7 +116,7 @@ function hashable(key: Expression, value: Expression, left: Oid, right: Oid, { c
   return hashKey === undefined ? [] : [{ key, value, hashKey }]
 }
 
-const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: Terms): boolean =>
+export const isMadeOf = (whole: Expression, kind: 'column' | 'outer', env: Terms): boolean =>
   some(whole, (e) => e.kind === kind) && !some(whole, (e) => e.kind !== kind && !isPure(e, env))
 
 /** Of this node alone: nobody can tell how often it is computed. */
