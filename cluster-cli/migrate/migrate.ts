@@ -282,7 +282,9 @@ class Run {
   }
 
   async stopWrites(): Promise<void> {
-    if (this.#migration?.phase === 'following') await this.#migration.stopWrites()
+    if (this.#migration?.phase !== 'following') return
+    await this.#migration.stopWrites()
+    await this.#migration.prepareEnd()
   }
 
   async complete(): Promise<void> {

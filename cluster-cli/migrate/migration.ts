@@ -381,13 +381,17 @@ export class Migration {
     this.#route.say(`copied ${nameOf(table)} again: ${counted(await copyTable(this.#from, this.#to, table), 'row')}`)
   }
 
-  /** From here on there is no way back but `--undo`. */
-  async complete(): Promise<void> {
+  /** All that can wait or fail, for every database, comes before the first one's `complete`. */
+  async prepareEnd(): Promise<void> {
     await this.#to.query('BEGIN')
     await this.#promptly(async () => {
       await finish(this.#from, this.#to, this.#progress!.definitions)
       await noteSwitched(this.#to)
     })
+  }
+
+  /** From here on there is no way back but `--undo`. */
+  async complete(): Promise<void> {
     await this.#to.query('COMMIT')
     this.#progress = { ...this.#progress!, phase: 'switched' }
   }

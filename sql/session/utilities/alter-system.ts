@@ -7,7 +7,7 @@ import { listText, preventInBlock } from '../control.ts'
 import { alone, type Cluster, type ReplicationPolicy } from '../nodes/cluster.ts'
 import { AGREED_PARAMETER, SHARDING_NAMES } from '../settings/cluster.ts'
 import type { Configuration } from '../settings/configuration.ts'
-import { checkSystemSetting, OF_MEANING, SessionSettings } from '../settings/settings.ts'
+import { checkSystemSetting, SessionSettings } from '../settings/settings.ts'
 import { define } from '../utility.ts'
 
 const ONE_NODE_ALONE = {
@@ -15,11 +15,6 @@ const ONE_NODE_ALONE = {
   code: '00000',
   message: 'this holds only for the node that coordinates now, and for nodes that join while it does',
   fields: { hint: 'ALTER DATABASE and ALTER ROLE set a parameter whichever node coordinates.' },
-} as const
-const OWN_CLIENTS_ALONE = {
-  ...ONE_NODE_ALONE,
-  message: 'this holds only for the clients of this node',
-  fields: { hint: 'ALTER DATABASE and ALTER ROLE set a parameter on all nodes.' },
 } as const
 
 export function registerAlterSystem(): void {
@@ -38,8 +33,6 @@ export function registerAlterSystem(): void {
           .agree(setting, value && new SessionSettings([[setting, value]]).get(setting))
           .then(() => 'ALTER SYSTEM')
       configuration.alter(setting, value)
-      if (sharding === undefined && OF_MEANING.has(setting) && (session.server.cluster?.nodes().length ?? 0) > 1)
-        session.notice(OWN_CLIENTS_ALONE)
     }
     // The client may be connected to any node, and cannot tell whose file this was.
     if (session.server.cluster?.distribution !== undefined) session.notice(ONE_NODE_ALONE)
