@@ -30,6 +30,8 @@ const EQUAL = 0.005
 const RANGE = 1 / 3
 const BETWEEN = 0.005
 const MATCH = 0.005
+/** Of a row, at least, in a join by several guesses. */
+const GUESSED_PARTNERS = 10
 const CONTAINED: Readonly<Record<string, number>> = {
   contsel: 0.001,
   arraycontsel: 0.005,
@@ -334,7 +336,7 @@ export function createEstimator(
   /** x > a AND x < b on one column is a range of its own. */
   const combineRanges = (args: readonly Expression[], relations: readonly Relation[]): number => {
     let product = 1
-    let guesses = 0
+    let guessed = 1
     const sides = new ExpressionList()
     /** Of each expression, the least share of its lower bounds and that of its upper ones. */
     const bounds: [lower: number | undefined, upper: number | undefined][] = []
@@ -342,7 +344,9 @@ export function createEstimator(
       const side = args.length < 2 ? undefined : rangeSide(arg)
       const share = selectivity(arg, relations)
       if (side === undefined) {
-        product *= args.length > 1 && isGuessedJoin(arg, relations) && guesses++ > 0 ? Math.max(share, RANGE) : share
+        if (args.length < 2 || !isGuessedJoin(arg, relations)) product *= share
+        else
+          guessed = Math.max(guessed * share, Math.min(guessed, share, GUESSED_PARTNERS / fewestRows(arg, relations)))
         continue
       }
       sides.addOnce(side)
@@ -357,13 +361,19 @@ export function createEstimator(
       else if (lower === RANGE || upper === RANGE) product *= Math.min(lower, upper, BETWEEN)
       else product *= Math.max(lower + upper - 1 + nulls(sides.all[at]!, relations), 0.0001)
     })
-    return product
+    return product * guessed
   }
   /** It compares computed values of which nothing is known. Two such guesses together would pass for a key. */
   const isGuessedJoin = (e: Expression, relations: readonly Relation[]): boolean =>
     e.kind === 'call' &&
     relationsIn(e).size > 1 &&
     e.args.every((side) => !isOwnColumn(side) && columnStatistics(side, relations) === undefined)
+  const fewestRows = (e: Expression, relations: readonly Relation[]): number =>
+    Math.min(
+      ...Array.from(relationsIn(e), (at) =>
+        relations[at]?.kind === 'table' ? rowsOf(relations[at].oid) : DEFAULT_ROWS,
+      ),
+    )
   const rangeSide = (e: Expression): Expression | undefined => {
     if (e.kind !== 'call' || e.operator === undefined || e.args.length !== 2) return undefined
     const name = catalog.operator(e.operator)?.restriction ?? ''

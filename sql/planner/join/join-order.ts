@@ -20,6 +20,7 @@ import {
 export const POOL_MEMBERS_MAX = 28
 const COST_TIE = 1e-9 // costs nearer to each other than this are the same
 const DETOUR = 10 // a join that costs so many times its scans may have begun at the wrong end
+const OTHER_STARTS = 4
 const DP_RELATIONS = 9 // subsets to look at double with each; above it the order is found greedily
 
 /** From the smallest member on, the smallest of those that a condition joins to what stands before; needs are met by then. */
@@ -199,7 +200,7 @@ const isChained = (pool: Pool, outer: number, bit: number): boolean =>
 
 /**
  * From the smallest member on, each time the one that joins most cheaply; those without a condition last. That can lead into a product
- * which another beginning avoids: the others are tried, the largest first, while the plan costs much more than reading all members.
+ * which another beginning avoids: the largest are tried too, while the plan costs much more than reading all members.
  */
 function greedily(pool: Pool): Path {
   const starts = pool.members
@@ -211,8 +212,8 @@ function greedily(pool: Pool): Path {
     joinOthers(pool, path, member.bit, new Set(pool.members.filter((other) => other !== member)), false)
   const reading = starts.reduce((sum, { path }) => sum + costOf(path), 0)
   let best = from(starts.shift()!)
-  while (starts.length > 0 && costOf(best) > DETOUR * reading && pool.c.level.mayPlanAgain(best.plan))
-    best = cheapest([best, from(starts.pop()!)])
+  for (const start of starts.slice(-OTHER_STARTS).reverse())
+    if (costOf(best) > DETOUR * reading && pool.c.level.mayPlanAgain(best.plan)) best = cheapest([best, from(start)])
   return best
 }
 
