@@ -64,6 +64,7 @@ import { Fragments } from './queries/fragments.ts'
 import { HeldGraphs } from './queries/held-graphs.ts'
 import { FAREWELL_MS, type Running, Serving } from './serving.ts'
 import { Lines } from './sessions/lines.ts'
+import { SharedMeaning } from './sessions/meaning.ts'
 import { ReplicaReaders } from './sessions/readers.ts'
 import { Sessions } from './sessions/sessions.ts'
 import type { Switchboard } from './shapes/switchboard.ts'
@@ -103,6 +104,7 @@ export class Node implements Cluster {
   readonly #post: Post
   readonly #fragments: Fragments
   readonly #graphs: HeldGraphs
+  readonly #meaning: SharedMeaning
   readonly #sharding: NodeSharding
   readonly confirm: Cluster['confirm']
   #distribution: Distribution | undefined
@@ -180,6 +182,7 @@ export class Node implements Cluster {
       to === roster.self ? queueMicrotask(() => this.#post.receive(message as Received, to)) : mesh.send(to, message)
     this.#fragments = new Fragments({ roster, mesh, send, log })
     this.#graphs = new HeldGraphs(options, state, roster.whereabouts)
+    this.#meaning = new SharedMeaning(options, roster)
     this.#sharding = new NodeSharding(options, { state, roster, mesh, membership: this.#membership, serving })
     this.#post = new Post({
       fragments: this.#fragments,
@@ -402,6 +405,7 @@ export class Node implements Cluster {
     this.#agreement = agreement
     if (agreement.apart !== undefined) this.#options.part(agreement.apart)
     this.#promotions.current = agreement.promotion
+    this.#meaning.follow()
     const { members } = this.#group
     this.#group.awaits(awaitedBy(agreement, holders, this.#self), !this.#isWitness && runsAhead(agreement, members))
     this.#ranges?.systemChanged()
@@ -503,6 +507,7 @@ export class Node implements Cluster {
     if (this.#group.logRole.kind !== 'leader') return
     if (this.#isWitness || isProgram) this.#handOver()
     if (!this.#isWitness) this.#membership.look()
+    if (!this.#isWitness && !isProgram) this.#meaning.tell(this.#membership)
     this.#readers.look()
     this.#sessions.endOrphans()
     this.#serving.look()
@@ -662,6 +667,9 @@ export class Node implements Cluster {
   toldAt = Number.NEGATIVE_INFINITY
   get applied(): number {
     return this.#group.applied
+  }
+  get primarySettings(): Readonly<Record<string, string>> {
+    return this.#state.identity.isForReads ? {} : this.#meaning.agreed
   }
   get isForReads(): boolean {
     return this.#contact.isForReads === true

@@ -61,6 +61,10 @@ export interface NodeOptions {
   part(apart: Apart): void
   /** As this node is configured, in its base unit. */
   setting(name: string): string
+  /** Those that this node's files and flags set, of the settings that say what a statement means. */
+  meaning(): Readonly<Record<string, string>>
+  /** Sessions are to take the server's settings anew. */
+  settingsChanged(): void
   /** Called when a new node has its copy, and with it what ALTER SYSTEM has set on the node that gave it. */
   takeCopiedSettings(): void
   syncTimeoutMs(): number

@@ -57,7 +57,7 @@ export class ServerConfiguration implements Configuration {
     if (next === undefined) return
     const { settings, settingOrigins, settingPlaces } = next
     this.#take({ ...this.#config, settings, settingOrigins, settingPlaces }, true)
-    for (const listener of this.#listeners) listener()
+    this.tellChanged()
   }
 
   reload(): void {
@@ -66,6 +66,10 @@ export class ServerConfiguration implements Configuration {
     this.#log.info('the configuration files were read again')
     this.#log.level = next.logLevel
     this.#take(next)
+    this.tellChanged()
+  }
+
+  tellChanged(): void {
     for (const listener of this.#listeners) listener()
   }
 

@@ -290,7 +290,7 @@ class Node implements EmbeddedDatabase, Server {
       this.reloadedAt = clockMicros()
       settings.reload(options.settings, () => true)
       this.#autoanalyze?.reloaded()
-      for (const backend of this.backends.values()) backend.reloadSettings()
+      for (const backend of this.backends.values()) backend.reloadSettings(options.settings)
     })
     this.vectors = openVectorIndexes({
       kv,

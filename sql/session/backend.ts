@@ -43,7 +43,7 @@ import type { ConnectOptions, LoggedSession, MaybePromise, Sink } from './sessio
 import { ChangeReports } from './settings/change-reports.ts'
 import { AGREED_PARAMETER, SESSION_TOKEN, SHARDING_NAMES } from './settings/cluster.ts'
 import type { SettingContext } from './settings/definitions.ts'
-import type { SessionSettings } from './settings/settings.ts'
+import type { Layer, SessionSettings } from './settings/settings.ts'
 import type { SharedBy } from './shared.ts'
 import { COMMITTING, commitText, toSqlError } from './sqlstate-of.ts'
 import type { PreparedQuery, Statement } from './statement.ts'
@@ -659,12 +659,11 @@ export abstract class Backend implements ContextHost {
   }
 
   /** As PostgreSQL does it: between statements. */
-  reloadSettings(): void {
-    this.#reloads = this.#running
-    if (!this.#running)
-      this.settings.reload(this.server.configuration ?? [], ({ context }) => !OF_CONNECTION.has(context))
+  reloadSettings(layers: Iterable<Layer>): void {
+    this.#reloads = this.#running ? layers : undefined
+    if (!this.#running) this.settings.reload(layers, ({ context }) => !OF_CONNECTION.has(context))
   }
-  #reloads = false
+  #reloads: Iterable<Layer> | undefined
 
   idle(): void {
     const now = this.#running
@@ -675,7 +674,7 @@ export abstract class Backend implements ContextHost {
     // A cancel that came too late for a commit is not meant for the next statement.
     if (now && this.transaction.block === 'idle') this.#interrupts.forget()
     this.transaction.statementEnded()
-    if (this.#reloads) this.reloadSettings()
+    if (this.#reloads !== undefined) this.reloadSettings(this.#reloads)
     this.tablesInUse.release()
     if (this.stopped.size > 0) {
       for (const each of this.stopped) each.return(undefined)

@@ -7,7 +7,7 @@ const MEANING = `select extract(month from '01/02/2020'::date)::int as month, cu
 
 test("a replica's session has one time zone, date style and search path", { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
-  const primary = await start('a', '--mode', 'primary', '-c', 'timezone=Asia/Tokyo')
+  const primary = await start('a', '--mode', 'primary')
   const replica = await start(
     'b',
     '--mode',
@@ -19,22 +19,24 @@ test("a replica's session has one time zone, date style and search path", { time
     'default_transaction_isolation=repeatable read',
   )
   const client = await connect(replica)
-  const expectOne = async (): Promise<void> => {
-    const meant = [{ month: 1, zone: 'Europe/Rome', schema: 'public', level: 'repeatable read' }]
+  const expectOne = async (month: number, schema: string): Promise<void> => {
+    const meant = [{ month, zone: 'Europe/Rome', schema, level: 'repeatable read' }]
     expect((await client.query(MEANING)).rows).toEqual(meant)
     expect((await client.query(`with written as (delete from public.t) ${MEANING}`)).rows).toEqual(meant)
   }
-  await ask(primary, 'create schema s; create table t ()')
-  await expectOne()
-  for (const node of [primary, replica]) {
-    const operator = await connect(node)
-    const notices: unknown[] = []
-    operator.on('notice', ({ message }) => notices.push(message))
-    await operator.query("alter system set datestyle = 'ISO, DMY'")
-    expect(notices).toEqual(['this holds only for the clients of this node'])
-    await operator.query('alter system set search_path = s')
-    await operator.query('select pg_reload_conf()')
-    await untilAnswer(node, 'show search_path', [['s']])
-    await expectOne()
+  const alter = async (...changes: string[]): Promise<void> => {
+    for (const change of changes) await ask(primary, `alter system ${change}`)
+    await ask(primary, 'select pg_reload_conf()')
   }
+  await ask(primary, 'create schema s; create table t ()')
+  await expectOne(1, 'public')
+  await alter("set datestyle = 'ISO, DMY'", 'set search_path = s')
+  await untilAnswer(replica, 'show search_path', [['s']])
+  await expectOne(2, 's')
+  await alter('reset all', "set timezone = 'Asia/Tokyo'")
+  await untilAnswer(replica, 'show timezone', [['Asia/Tokyo']])
+  await expectOne(1, 'public')
+  await replica.kill()
+  await replica.start()
+  expect(await ask(replica, 'show timezone')).toEqual([['Asia/Tokyo']])
 })

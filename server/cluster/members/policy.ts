@@ -38,6 +38,8 @@ export interface Agreement {
   readonly draining?: readonly number[]
   /** What ALTER SYSTEM has set of that, by name. */
   readonly settings?: Readonly<Record<string, string | undefined>>
+  /** The primary's settings that its replicas go by (../sessions/meaning.ts). */
+  readonly meaning?: Readonly<Record<string, string>>
 }
 
 export const FIRST_AGREEMENT: Agreement = { replication: 'semi-sync', inStep: [], promotion: 0, lastRemoved: 0 }

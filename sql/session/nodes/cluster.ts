@@ -183,6 +183,8 @@ export interface Cluster {
   readonly fragments?: Nodes | undefined
   /** And takes no writes for it either. */
   readonly isForReads: boolean
+  /** For a replica: these hold in the place of its own. */
+  readonly primarySettings: Readonly<Record<string, string>>
   /** Up to which entry of the log all is here. */
   readonly applied: number
   /**

@@ -241,7 +241,7 @@ export class Passage {
   connect(): Promise<Line | undefined> {
     const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
-    if (!this.#beganDistributed) settings.fixMeaning()
+    if (!this.#beganDistributed) settings.fixMeaning(this.isOfPrimary)
     // A session that has run nothing anywhere has no other half to agree with.
     const isUnused = this.passesAll && this.#beganDistributed && !this.#hasLeft
     const defaults = isUnused ? undefined : [...settings.defaults()]
