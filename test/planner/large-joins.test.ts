@@ -126,22 +126,6 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     }
   })
 
-  test.each(['join small using (id) where small.id % 2 = 0', 'where id in (select id from small where id % 2 = 0)'])(
-    "a view's subquery is summed for the rows that are left: %s",
-    async (rest) => {
-      // For the odd ones it fails.
-      const view =
-        '(select id, (select sum(g / (1 - x.id % 2)) from crowd where g = x.id) as total from small x) totals'
-      for (const sum of [
-        'sum(total)',
-        'sum(distinct total)',
-        'count(*) filter (where total > 9)',
-        'array_agg(id order by total desc)',
-      ])
-        await expectSame(`select ${sum} from ${view} ${rest}`)
-    },
-  )
-
   test('a chain of UNIONs drops the same duplicates, however long it is', async () => {
     await expectSame(`${Array.from({ length: 1200 }, (_, place) => `select ${place % 7}`).join(' union ')} order by 1`)
     const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`

@@ -175,18 +175,16 @@ function mayComputeLate({ shared: { catalog } }: Level, { where }: Query, e: Exp
 
 interface Uses {
   readonly all: number
-  /** In the select list of a query that changes and locks nothing; in an aggregate only where a join may leave rows out. */
+  /** In the select list of a query that changes and locks nothing, outside of aggregates. */
   readonly shown: number
 }
 
 function usesOf(query: Query, relation: number, column: number): Uses {
   let [all, shown] = [0, 0]
-  const isJoined =
-    query.relations.length > 1 || conjuncts(query.where).some((e) => some(e, ({ kind }) => kind === 'subquery'))
   replaceVars(query, (of, read) => void (all += Number(of === relation && read === column)), -1)
   const count = (e: Expression): void => {
     if (e.kind === 'var' && e.level === 0 && e.relation === relation && e.column === column) shown++
-    if ((e.kind !== 'aggregate' || isJoined) && e.kind !== 'window') forEachChild(e, count)
+    if (e.kind !== 'aggregate' && e.kind !== 'window') forEachChild(e, count)
   }
   if (query.command === 'select' && query.rowLocks.length === 0)
     for (const each of query.targets) count(each.expression)
