@@ -16,7 +16,7 @@ import { registerForeignTables } from '../sql/foreign/foreign.ts'
 import { parserReady } from '../sql/parser/parser.ts'
 import { type Cluster, cutStore } from '../sql/session/nodes/cluster.ts'
 import { isAlone } from '../sql/session/scheduler.ts'
-import { type Layer, meaningOf, OF_PRIMARY, SessionSettings } from '../sql/session/settings/settings.ts'
+import { type Layer, OF_MEANING, SessionSettings } from '../sql/session/settings/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
 import { GraphPool } from '../sql/vector/graph/pool.ts'
 import { openGraphs } from '../sql/vector/graphs.ts'
@@ -166,7 +166,7 @@ const ofReplica = (configuration: ServerConfiguration, cluster: Cluster): Iterab
   *[Symbol.iterator]() {
     yield* configuration
     if (cluster.distribution !== undefined) return
-    for (const [name, value] of Object.entries(cluster.primarySettings)) yield [name, value, OF_PRIMARY]
+    yield* cluster.primarySettings
     yield ['in_hot_standby', 'on', { source: 'override' }]
   },
 })
@@ -214,7 +214,10 @@ function nodeOptions(config: Config, log: Log, configuration: ServerConfiguratio
       if (steering.isOpen) void steering.helm().then((helm) => helm.part(apart))
     },
     setting: (name) => new SessionSettings(configuration).get(name),
-    meaning: () => meaningOf(configuration),
+    meaning() {
+      const own = new SessionSettings(configuration)
+      return Object.fromEntries(Array.from(OF_MEANING, (name) => [name, own.get(name)]))
+    },
     settingsChanged: () => configuration.tellChanged(),
     takeCopiedSettings: () => configuration.takeCopied(),
     clusterTimeoutMs: () => new SessionSettings(configuration).number('alopex.cluster_timeout'),

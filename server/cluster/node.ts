@@ -405,7 +405,7 @@ export class Node implements Cluster {
     this.#agreement = agreement
     if (agreement.apart !== undefined) this.#options.part(agreement.apart)
     this.#promotions.current = agreement.promotion
-    this.#meaning.follow()
+    if (!this.#state.identity.isForReads) this.#meaning.follow()
     const { members } = this.#group
     this.#group.awaits(awaitedBy(agreement, holders, this.#self), !this.#isWitness && runsAhead(agreement, members))
     this.#ranges?.systemChanged()
@@ -668,8 +668,8 @@ export class Node implements Cluster {
   get applied(): number {
     return this.#group.applied
   }
-  get primarySettings(): Readonly<Record<string, string>> {
-    return this.#state.identity.isForReads ? {} : this.#meaning.agreed
+  get primarySettings(): Cluster['primarySettings'] {
+    return this.#state.identity.isForReads ? [] : this.#meaning.overruling
   }
   get isForReads(): boolean {
     return this.#contact.isForReads === true

@@ -61,7 +61,7 @@ export interface NodeOptions {
   part(apart: Apart): void
   /** As this node is configured, in its base unit. */
   setting(name: string): string
-  /** Those that this node's files and flags set, of the settings that say what a statement means. */
+  /** The same for all settings that say what a statement means. */
   meaning(): Readonly<Record<string, string>>
   /** Sessions are to take the server's settings anew. */
   settingsChanged(): void

@@ -123,7 +123,7 @@ export const wrongSettings = ({ settings, settingOrigins }: Config): readonly st
     return wrong === undefined ? [] : [`${settingOrigins.get(name)}: ${wrong}`]
   })
 
-function errorOf(layer: Layer): string | undefined {
+export function errorOf(layer: Layer): string | undefined {
   try {
     new SessionSettings([layer])
     return undefined

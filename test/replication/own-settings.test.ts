@@ -19,8 +19,8 @@ test("a replica's session has one time zone, date style and search path", { time
     'default_transaction_isolation=repeatable read',
   )
   const client = await connect(replica)
-  const expectOne = async (month: number, schema: string): Promise<void> => {
-    const meant = [{ month, zone: 'Europe/Rome', schema, level: 'repeatable read' }]
+  const expectOne = async (month: number, schema: string, zone = 'UTC'): Promise<void> => {
+    const meant = [{ month, zone, schema, level: 'repeatable read' }]
     expect((await client.query(MEANING)).rows).toEqual(meant)
     expect((await client.query(`with written as (delete from public.t) ${MEANING}`)).rows).toEqual(meant)
   }
@@ -30,12 +30,13 @@ test("a replica's session has one time zone, date style and search path", { time
   }
   await ask(primary, 'create schema s; create table t ()')
   await expectOne(1, 'public')
-  await alter("set datestyle = 'ISO, DMY'", 'set search_path = s')
+  expect(replica.said).toContain("the primary has TimeZone = 'UTC'")
+  await alter('set datestyle = DMY', 'set search_path = s')
   await untilAnswer(replica, 'show search_path', [['s']])
   await expectOne(2, 's')
   await alter('reset all', "set timezone = 'Asia/Tokyo'")
   await untilAnswer(replica, 'show timezone', [['Asia/Tokyo']])
-  await expectOne(1, 'public')
+  await expectOne(1, 'public', 'Asia/Tokyo')
   await replica.kill()
   await replica.start()
   expect(await ask(replica, 'show timezone')).toEqual([['Asia/Tokyo']])

@@ -46,7 +46,7 @@ export async function leaveStoredLog(engine: Engine): Promise<void> {
 export async function foundLog(
   engine: Engine,
   machine: Machine,
-  { folder, isDistributed, setting, reunion, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  { folder, isDistributed, setting, meaning, reunion, replication = FIRST_AGREEMENT.replication }: NodeOptions,
   self: NodeId,
   contact: Contact,
 ): Promise<void> {
@@ -56,7 +56,7 @@ export async function foundLog(
   const distribution = isDistributed && { isDistributed, isBalancing: setting(SHARDING.balance) === 'on' }
   const contacts = new Map([
     [self, contactBytes(contact)],
-    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, ...reunion, ...distribution })],
+    [CLUSTER, agreementBytes({ ...FIRST_AGREEMENT, replication, meaning: meaning(), ...reunion, ...distribution })],
   ])
   const batch = engine.createBatch()
   EntryStore.forget(batch, engine)

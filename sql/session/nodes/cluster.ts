@@ -184,7 +184,7 @@ export interface Cluster {
   /** And takes no writes for it either. */
   readonly isForReads: boolean
   /** For a replica: these hold in the place of its own. */
-  readonly primarySettings: Readonly<Record<string, string>>
+  readonly primarySettings: readonly Layer[]
   /** Up to which entry of the log all is here. */
   readonly applied: number
   /**

@@ -28,7 +28,7 @@ const OF_LITERALS: ReadonlySet<string> = new Set([
   'standard_conforming_strings',
 ])
 /** What texts mean and how values are shown: these must not depend on the node that answers. */
-const OF_MEANING: ReadonlySet<string> = new Set([
+export const OF_MEANING: ReadonlySet<string> = new Set([
   ...OF_LITERALS,
   ...Object.keys(TRIGRAM_FIELDS),
   'search_path',
@@ -92,14 +92,6 @@ interface Base {
   readonly place: Place
 }
 const FROM_FILE: Place = { source: 'configuration file' }
-export const OF_PRIMARY: Place = { source: 'configuration file' }
-
-export const meaningOf = (layers: Iterable<Layer>): Record<string, string> =>
-  Object.fromEntries(
-    Array.from(layers, ([name, value]) => [settingDefinition(name)?.name ?? name, value] as const).filter(([name]) =>
-      OF_MEANING.has(name),
-    ),
-  )
 
 interface Undo {
   readonly name: string
@@ -283,17 +275,16 @@ export class SessionSettings {
   *ofStart(): Iterable<readonly [name: string, value: string]> {
     for (const [name, { value, place }] of this.#base) if (place.source === 'client') yield [name, value]
   }
-  /** Before the session gets a half on another node, whose files may say otherwise. A replica's follows the primary's but for its own. */
+  /** Before the session gets a half on another node, whose files may say otherwise. A replica has its primary's meaning already. */
   fixMeaning(isOnPrimary: boolean): void {
     // Where this node asks for no level, the other may.
     const isStrict = (this.#base.get(ISOLATION)?.value ?? 'read committed') !== 'read committed'
-    for (const name of isStrict ? [...OF_MEANING, ISOLATION] : OF_MEANING) {
+    for (const name of [...(isOnPrimary ? OF_MEANING : []), ...(isStrict ? [ISOLATION] : [])]) {
       const { value, place } = this.#base.get(name) ?? {
         value: settingDefinition(name)!.boot,
         place: { source: 'default' },
       }
-      const follows = !isOnPrimary && (place.source === 'default' || place === OF_PRIMARY)
-      if (!follows && OF_SERVER.has(place.source)) this.#base.set(name, { value, place: { ...place, isFixed: true } })
+      if (OF_SERVER.has(place.source)) this.#base.set(name, { value, place: { ...place, isFixed: true } })
     }
   }
   /** What its database and role had set at the login, and what is fixed. */
