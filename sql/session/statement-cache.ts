@@ -5,9 +5,11 @@
  * changes of the catalog the statements go whose plans were out of date the time before already. Each cache is bounded, and so are
  * all of them together.
  */
+
 import { LRUCache } from 'lru-cache'
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
+import { heapBytesMax, measureHeap } from '../types/heap.ts'
 import { ShapeCache } from './lifting/lift.ts'
 import type { Statement } from './statement.ts'
 
@@ -17,12 +19,14 @@ const OWN_CACHED_PATHS = 16
 const CACHE_TEXT_MAX = 100_000 // longer statements are loads: they are not kept
 /** Of the texts in one cache: trees and plans take up to a hundred times as much. */
 const CACHE_CHARACTERS = 2_000_000
-/** Of the texts in all of them. */
-const ALL_CHARACTERS = 5_000_000
+/** Of the texts in all of them, whose plans get about an eighth of a small heap. */
+const ALL_CHARACTERS = Math.min(5_000_000, heapBytesMax() / 800)
+/** A short text over a view may have a huge plan. So while the heap is fuller than this, each sweep keeps no more than that. */
+const CROWDED = { heap: 0.5, kept: 0.5 }
 /** What the shortest statement counts as there. */
 const STATEMENT_CHARACTERS = 100
 const CHANGES_BETWEEN_SWEEPS = 8
-const CHARACTERS_BETWEEN_SWEEPS = ALL_CHARACTERS / 10
+const CHARACTERS_BETWEEN_SWEEPS = ALL_CHARACTERS / 20
 
 const weightOf = ({ text }: Statement): number => STATEMENT_CHARACTERS + text.length
 
@@ -138,7 +142,9 @@ export class StatementCaches {
     const caches = [...this.#caches.values()]
     const ofShapes = caches.reduce((sum, { shapes }) => sum + shapes.weight, 0)
     const lists = caches.flatMap((cache) => cache.lists())
-    const share = ALL_CHARACTERS / lists.flat().reduce((sum, statement) => sum + weightOf(statement), ofShapes)
+    const weight = lists.flat().reduce((sum, statement) => sum + weightOf(statement), ofShapes)
+    const { used, limit } = measureHeap()
+    const share = Math.min(ALL_CHARACTERS / weight, used > CROWDED.heap * limit ? CROWDED.kept : 1)
     if (share >= 1) return
     for (const list of lists) for (const statement of list.slice(Math.floor(list.length * share))) statement.forget?.()
     for (const { shapes } of caches) shapes.shrinkTo(share)

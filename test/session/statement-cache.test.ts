@@ -1,13 +1,16 @@
 /** What the cache that all sessions share keeps, and what it does not. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import type { CatalogStore } from '../../sql/catalog/store/store.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
 import { shapeOf } from '../../sql/session/lifting/shape.ts'
 import type { Sink } from '../../sql/session/session.ts'
 import { ownCaches } from '../../sql/session/statement-cache.ts'
+import { connect } from '../support/cluster.ts'
+import { startAlopex } from '../support/server.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let embedded: Embedded
@@ -71,4 +74,14 @@ test('shapes without statements count towards the bound of all paths', () => {
     for (const shapes of caches) shapes.lift(shapeOf(sql)!, { SelectStmt: {} }, sql, 1)
   }
   expect(caches.reduce((sum, { weight }) => sum + weight, 0)).toBeLessThan(6_000_000)
+})
+
+test('short texts with large plans do not fill a small heap', { timeout: 300_000 }, async () => {
+  const server = await startAlopex({ env: { NODE_OPTIONS: '--max-old-space-size=120' } })
+  onTestFinished(() => server.dispose())
+  const client = await connect(server)
+  const branches = Array.from({ length: 8 }, (_, place) => `select sum(n + ${place}) from t join t u using (n)`)
+  await client.query(`create table t as select 1 as n; create view v as ${branches.join(' union all ')}`)
+  for (let turn = 0; turn < 1200; turn++)
+    expect((await client.query(`select sum(sum) from v as v${turn}`)).rows).toEqual([{ sum: '36' }])
 })
