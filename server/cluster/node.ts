@@ -405,7 +405,7 @@ export class Node implements Cluster {
     this.#agreement = agreement
     if (agreement.apart !== undefined) this.#options.part(agreement.apart)
     this.#promotions.current = agreement.promotion
-    if (!this.#state.identity.isForReads) this.#meaning.follow()
+    if (this.#sharesMeaning) this.#meaning.follow()
     const { members } = this.#group
     this.#group.awaits(awaitedBy(agreement, holders, this.#self), !this.#isWitness && runsAhead(agreement, members))
     this.#ranges?.systemChanged()
@@ -504,10 +504,10 @@ export class Node implements Cluster {
     this.#leadAlone()
     // Nodes that are started together need not wait for a leader's silence. Where there is one, the others say no.
     if (this.#ranges !== undefined && !this.#hasMetLeader && this.#group.role !== 'leader') this.#group.campaign()
+    if (this.#sharesMeaning) this.#meaning.look(this.#membership)
     if (this.#group.logRole.kind !== 'leader') return
     if (this.#isWitness || isProgram) this.#handOver()
     if (!this.#isWitness) this.#membership.look()
-    if (!this.#isWitness && !isProgram) this.#meaning.tell(this.#membership)
     this.#readers.look()
     this.#sessions.endOrphans()
     this.#serving.look()
@@ -669,7 +669,11 @@ export class Node implements Cluster {
     return this.#group.applied
   }
   get primarySettings(): Cluster['primarySettings'] {
-    return this.#state.identity.isForReads ? [] : this.#meaning.overruling
+    return this.#sharesMeaning ? this.#meaning.overruling : []
+  }
+  /** A program's settings are those of its sessions. */
+  get #sharesMeaning(): boolean {
+    return !this.#state.identity.isForReads && !this.#isWitness && !this.#options.isProgram
   }
   get isForReads(): boolean {
     return this.#contact.isForReads === true

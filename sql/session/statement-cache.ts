@@ -144,7 +144,10 @@ export class StatementCaches {
     const lists = caches.flatMap((cache) => cache.lists())
     const weight = lists.flat().reduce((sum, statement) => sum + weightOf(statement), ofShapes)
     const { used, limit } = measureHeap()
-    const share = Math.min(ALL_CHARACTERS / weight, used > CROWDED.heap * limit ? CROWDED.kept : 1)
+    const share = Math.min(
+      ALL_CHARACTERS / weight,
+      used > CROWDED.heap * limit && weight > CHARACTERS_BETWEEN_SWEEPS ? CROWDED.kept : 1,
+    )
     if (share >= 1) return
     for (const list of lists) for (const statement of list.slice(Math.floor(list.length * share))) statement.forget?.()
     for (const { shapes } of caches) shapes.shrinkTo(share)

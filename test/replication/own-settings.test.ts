@@ -30,7 +30,7 @@ test("a replica's session has one time zone, date style and search path", { time
   }
   await ask(primary, 'create schema s; create table t ()')
   await expectOne(1, 'public')
-  expect(replica.said).toContain("the primary has TimeZone = 'UTC'")
+  await expect.poll(() => replica.said, { timeout: 20_000 }).toContain("the primary has TimeZone = 'UTC'")
   await alter('set datestyle = DMY', 'set search_path = s')
   await untilAnswer(replica, 'show search_path', [['s']])
   await expectOne(2, 's')

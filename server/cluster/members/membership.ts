@@ -161,6 +161,11 @@ export class Membership {
     this.#propose([{ kind: 'update', node: this.#roster.self }], contactBytes(contact))
   }
 
+  /** For who looks again later: it gives way to a handover, and to any other change. */
+  suggest(change: Partial<Agreement>): void {
+    if (this.#handovers === 0) this.#propose(ofAgreement(), agreementBytes({ ...this.#roster.agreement, ...change }))
+  }
+
   /** Nothing comes of it while another change is under way. */
   #propose(steps: readonly MembersStep[], data: Uint8Array = NO_DATA): void {
     // Commits behind it would wait until a majority is there.

@@ -14,7 +14,7 @@ export class SharedMeaning {
   readonly #options: NodeOptions
   readonly #roster: Roster
   #followed: Readonly<Record<string, string>> = {}
-  #isTelling = false
+  #warnedOf: readonly Layer[] = []
 
   constructor(options: NodeOptions, roster: Roster) {
     this.#options = options
@@ -40,26 +40,24 @@ export class SharedMeaning {
   follow(): void {
     if (isDeepStrictEqual(this.#followed, this.#agreed)) return
     this.#followed = this.#agreed
-    if (this.#roster.agreement.isDistributed) return
-    for (const layer of this.#roster.isOnlyVoter ? [] : this.#differing) {
-      const outcome = errorOf(layer) ?? 'that holds here too, until this node is the primary'
-      this.#options.log.warn(`the primary has ${layer[0]} = '${layer[1]}', unlike this node: ${outcome}`)
-    }
     this.#options.settingsChanged()
   }
 
-  /** On the primary, at each look. */
-  tell(membership: Membership): void {
+  /** At each look of a node that has rows, and takes writes or passes them on. */
+  look(membership: Membership): void {
+    const { agreement, group } = this.#roster
+    if (agreement.isDistributed) return
     const meaning = this.#options.meaning()
-    if (this.#isTelling || this.#roster.agreement.isDistributed || isDeepStrictEqual(meaning, this.#agreed)) return
-    this.#isTelling = true
-    void membership
-      .agree({ meaning })
-      .catch((error: Error) =>
-        this.#options.log.debug(`the replicas will be told the settings later: ${error.message}`),
-      )
-      .finally(() => {
-        this.#isTelling = false
-      })
+    if (group.logRole.kind !== 'leader') this.#warn(this.#differing)
+    else if (!isDeepStrictEqual(meaning, this.#agreed)) membership.suggest({ meaning })
+  }
+
+  #warn(differing: readonly Layer[]): void {
+    if (isDeepStrictEqual(differing, this.#warnedOf)) return
+    this.#warnedOf = differing
+    for (const layer of differing) {
+      const outcome = errorOf(layer) ?? 'that holds here too, until this node is the primary'
+      this.#options.log.warn(`the primary has ${layer[0]} = '${layer[1]}', unlike this node: ${outcome}`)
+    }
   }
 }
