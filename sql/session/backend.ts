@@ -55,7 +55,7 @@ import { StatisticsSeen } from './statistics/statistics-seen.ts'
 import { Strings } from './strings.ts'
 import { TablesInUse } from './tables-in-use.ts'
 import { aborted, Transaction } from './transaction.ts'
-import type { UtilityCall } from './utility.ts'
+import type { UtilityCall } from './utility-call.ts'
 import { Waits } from './waits.ts'
 
 export type Server = SharedBy<Backend>

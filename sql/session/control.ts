@@ -14,7 +14,8 @@ import { allSettings, CONFIDENTIAL, type SettingDefinition, settingDefinition } 
 import { shown } from './settings/values.ts'
 import { importSnapshot } from './shared-snapshots.ts'
 import { bindContext, fieldOf } from './statement.ts'
-import { define, type UtilityCall } from './utility.ts'
+import { define } from './utility.ts'
+import type { UtilityCall } from './utility-call.ts'
 
 const warn = (session: Backend, code: string, message: string): void =>
   session.notice({ severity: 'WARNING', code, message, fields: {} })

@@ -2,27 +2,12 @@
  * Utility statements: everything that is not a query. One entry a parse-tree tag; families register theirs (control.ts,
  * cursors.ts, copy.ts, explain.ts …, and ddl/). A tag without an entry is not supported and says so.
  */
-import type { Node } from '@pgsql/types'
-import type { Value } from '../types/value.ts'
-import type { Backend } from './backend.ts'
-import type { Field, MaybePromise, Sink } from './session.ts'
-import type { PreparedQuery, Statement } from './statement.ts'
 
-export interface UtilityCall {
-  /** Of the extended protocol: for EXPLAIN, EXECUTE, DECLARE and CREATE TABLE AS over a query with $n. */
-  readonly parameters: readonly Value[]
-  readonly sink: Sink
-  /** A simple Query: the result's fields have to be sent before its rows. */
-  readonly simple: boolean
-  /** One of several statements of a simple Query: commands that cannot run inside a transaction block refuse. */
-  readonly several: boolean
-  /** A statement of a DO block or a procedure. */
-  readonly nested: boolean
-  /** Earlier statements of its transaction have written. */
-  readonly followsWrites?: boolean
-  /** Under EXPLAIN ANALYZE: runs the INSERT that fills a new table, and gives its tag. */
-  readonly measured?: (statement: Statement, insert: PreparedQuery, parameters: readonly Value[]) => Promise<string>
-}
+import type { Node } from '@pgsql/types'
+import type { Backend } from './backend.ts'
+import type { Field, MaybePromise } from './session.ts'
+import type { Statement } from './statement.ts'
+import type { UtilityCall } from './utility-call.ts'
 
 export interface Utility {
   /** Result columns, for Describe; absent or undefined: no rows. */

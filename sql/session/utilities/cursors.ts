@@ -28,7 +28,8 @@ import { type CursorState, commandTag, type KeyColumn, newPortal, type Portal } 
 import type { Field, Format, MaybePromise, Sink } from '../session.ts'
 import { callsInPlace, fittedTo, type PreparedQuery, refuseGiven, replanned, type Statement } from '../statement.ts'
 import type { Marked } from '../transaction.ts'
-import { define, type UtilityCall } from '../utility.ts'
+import { define } from '../utility.ts'
+import type { UtilityCall } from '../utility-call.ts'
 import { forFirstRows, mayBeReadLater, readsTransitions, runsOnDemand, scans, scrollsUnasked } from './cursor-plans.ts'
 import { innerQuery, rowSink } from './query.ts'
 
