@@ -40,6 +40,7 @@ const REPLACED = {
   'sql/catalog/own-routines/sagas.ts': 'scripts.ts',
   'sql/transfer/copy.ts': 'writing.ts',
   'sql/routines/do.ts': 'writing.ts',
+  'sql/embedded/autoanalyze.ts': 'writing.ts',
   'sql/routines/routines.ts': 'routines.ts',
   'sql/routines/procedures.ts': 'routines.ts',
   'sql/vector/graphs.ts': 'graphs.ts',

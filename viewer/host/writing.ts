@@ -1,3 +1,6 @@
 /** COPY and DO come with the other statements: ddl.ts. */
 export const registerCopy = (): void => {}
 export const registerDo = (): void => {}
+
+/** A snapshot's rows never change, and no session has left anything in it. */
+export const startAutoanalyze = (): undefined => undefined
