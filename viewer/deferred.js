@@ -20,7 +20,6 @@ const DEFERRED = [
   'sql/catalog/partitions/prune.ts',
   'sql/catalog/print/',
   'sql/catalog/system-tables/virtual',
-  'sql/embedded/rules.ts',
   'sql/executor/aggregate/grouping-sets.ts',
   'sql/executor/aggregate/window.ts',
   'sql/executor/expression/null-matches.ts',

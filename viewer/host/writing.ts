@@ -4,3 +4,4 @@ export const registerDo = (): void => {}
 
 /** A snapshot's rows never change, and no session has left anything in it. */
 export const startAutoanalyze = (): undefined => undefined
+export const followRules = (): void => {}
