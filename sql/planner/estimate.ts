@@ -32,6 +32,8 @@ const BETWEEN = 0.005
 const MATCH = 0.005
 /** Of a row, at least, in a join by several guesses. */
 const GUESSED_PARTNERS = 10
+/** Among so many, PostgreSQL's guess for a computed key compounds until a product seems cheap. */
+const MANY_RELATIONS = 10
 const CONTAINED: Readonly<Record<string, number>> = {
   contsel: 0.001,
   arraycontsel: 0.005,
@@ -398,7 +400,9 @@ export function createEstimator(
           const present = (1 - nulls(left, relations)) * (1 - nulls(right, relations))
           // A mere guess for one side yields to what statistics say of the other.
           const isGuessed = (e: Expression): boolean =>
-            isOwnColumn(e) ? !isOfTable(e, relations) : columnStatistics(e, relations) === undefined
+            isOwnColumn(e)
+              ? !isOfTable(e, relations)
+              : relations.length >= MANY_RELATIONS && columnStatistics(e, relations) === undefined
           const sides = [left, right].filter(
             (e, at, both) => !isGuessed(e) || !columnStatistics(both[1 - at]!, relations),
           )
