@@ -62,6 +62,19 @@ export function parse(sql: string): ParsedStatement[] | Promise<ParsedStatement[
   return split(sql, JSON.parse(tree) as Tree)
 }
 
+/** The tree of a short text that is one statement. Undefined: it is not, or only `parse` can tell. */
+export function parseAtOnce(sql: string): Node | undefined {
+  let tree: string | Failure | undefined
+  try {
+    tree = current && readTree(current, sql)
+  } catch {
+    // Nested too deeply, as `parse` will say.
+    void replace()
+  }
+  const statements = typeof tree === 'string' ? (JSON.parse(tree) as Tree).stmts : undefined
+  return statements?.length === 1 ? statements[0]!.stmt : undefined
+}
+
 /** Of a text at which the grammar has failed. */
 function parseOwn(failure: Failure, sql: string): ParsedStatement[] | Promise<ParsedStatement[]> {
   const query = /^syntax error at or near "cluster"$/i.test(failure.message) ? queryOfAlterCluster(sql) : undefined

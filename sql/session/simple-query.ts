@@ -6,6 +6,7 @@
 import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import type { Backend } from './backend.ts'
+import { familiarPieces, type Piece } from './lifting/familiar.ts'
 import { type Lifted, runAs } from './lifting/lift.ts'
 import { type Shape, shapeOf, TEXT_MAX } from './lifting/shape.ts'
 import { comesAgain, type Filled, filled } from './lifting/trial.ts'
@@ -48,6 +49,8 @@ export class SimpleQuery {
       if (lifted !== undefined) return this.#runLifted(lifted, shape!, sql, sink)
       const known = cache.simple.get(sql)
       if (known !== undefined) return this.#only(known, sink)
+      const pieces = shape === undefined ? familiarPieces(sql, cache) : undefined
+      if (pieces !== undefined) return this.#several(sql, pieces, sink)
       const parsed = parseQuery(sql)
       if (shape !== undefined && !(parsed instanceof Promise) && parsed.length === 1) {
         const made = cache.shapes.lift(shape, parsed[0]!.node, sql, this.#session.catalog.version)
@@ -59,7 +62,8 @@ export class SimpleQuery {
     })
   }
 
-  #several(sql: string, parsed: readonly ParsedStatement[], sink: Sink): MaybePromise<void> {
+  #several(sql: string, given: readonly Piece[], sink: Sink): MaybePromise<void> {
+    let parsed = given
     if (parsed.length === 0) {
       sink.emptyQuery()
       return undefined
@@ -73,20 +77,27 @@ export class SimpleQuery {
     /** `began`: when this message had its turn. */
     const run = (at: number, began = performance.now()): MaybePromise<void> => {
       for (let i = at; i < parsed.length; i++) {
-        const { node, text } = parsed[i]!
+        const { node, text, isBorrowed } = parsed[i]!
         const isLast = i === parsed.length - 1
         if (i > 0) this.#session.startTimeout()
         const statement = makeStatement(node, text, sql, [])
+        const asWritten = (): MaybePromise<void> =>
+          isBorrowed === true
+            ? this.#withParsed(sql, (list) => {
+                parsed = list
+                return this.#runSimple(makeStatement(list[i]!.node, text, sql, []), sink, isLast)
+              })
+            : this.#runSimple(statement, sink, isLast)
         const refreshed =
           i > 0 && !('VariableSetStmt' in node || readsNothing(node))
             ? this.#session.passage?.refreshWithin()
             : undefined
         const waiting =
           refreshed === undefined
-            ? this.#amongSeveral(statement, sink, isLast)
+            ? this.#amongSeveral(statement, sink, isLast, asWritten)
             : this.#session.waits
                 .interruptible(refreshed, undefined)
-                .then(() => this.#amongSeveral(statement, sink, isLast))
+                .then(() => this.#amongSeveral(statement, sink, isLast, asWritten))
         if (waiting instanceof Promise) return isLast ? waiting : waiting.then(() => goOn(i + 1, began))
         if (!isLast && stretchOver(began)) return this.#session.waits.turn().then(() => run(i + 1))
       }
@@ -98,15 +109,18 @@ export class SimpleQuery {
   }
 
   /** With the plan that it would have on its own. Whatever keeps it from having one is told at its place in the whole string. */
-  #amongSeveral(written: Statement, sink: Sink, isLast: boolean): MaybePromise<void> {
+  #amongSeveral(
+    written: Statement,
+    sink: Sink,
+    isLast: boolean,
+    asWritten: () => MaybePromise<void>,
+  ): MaybePromise<void> {
     const { transaction, runner, settings } = this.#session
-    if (!written.isQuery || written.text.length > TEXT_MAX || !settings.live.standardStrings)
-      return this.#runSimple(written, sink, isLast)
+    if (!written.isQuery || written.text.length > TEXT_MAX || !settings.live.standardStrings) return asWritten()
     this.#session.checkFailed(written)
     this.#session.ensureTransaction(written.tag)
     transaction.refreshCatalog()
-    const run = (read: Kept | undefined): MaybePromise<void> =>
-      this.#runKept(read, sink, isLast, () => this.#runSimple(written, sink, isLast))
+    const run = (read: Kept | undefined): MaybePromise<void> => this.#runKept(read, sink, isLast, asWritten)
     const read = runner.restartable(() => this.#readKept(written.text))
     return read instanceof Promise ? read.then(run) : run(read)
   }
@@ -188,10 +202,12 @@ export class SimpleQuery {
   #runWritten(sql: string, sink: Sink): MaybePromise<void> {
     const known = this.#session.path().cache.simple.get(sql)
     if (known !== undefined) return this.#only(known, sink)
+    return this.#withParsed(sql, (list) => this.#several(sql, list, sink))
+  }
+
+  #withParsed(sql: string, use: (list: ParsedStatement[]) => MaybePromise<void>): MaybePromise<void> {
     const parsed = parseQuery(sql)
-    return parsed instanceof Promise
-      ? this.#session.waits.interruptible(parsed, undefined).then((list) => this.#several(sql, list, sink))
-      : this.#several(sql, parsed, sink)
+    return parsed instanceof Promise ? this.#session.waits.interruptible(parsed, undefined).then(use) : use(parsed)
   }
 
   #only(statement: Statement, sink: Sink): MaybePromise<void> {

@@ -2,10 +2,12 @@
  * A simple query with its literals lifted out answers as the same query with them in place: rows, columns, errors and
  * their positions. A nested comment at the end keeps a statement from being lifted and moves nothing.
  */
+
 import fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseQuery } from '../../sql/parser/parser.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
+import { familiarPieces } from '../../sql/session/lifting/familiar.ts'
 import { ShapeCache } from '../../sql/session/lifting/lift.ts'
 import { shapeOf } from '../../sql/session/lifting/shape.ts'
 import { filled } from '../../sql/session/lifting/trial.ts'
@@ -566,5 +568,38 @@ describe('what drivers write', () => {
     }
     expect(await parsed("select $1::int /*t='1'*/")).toBe(await parsed("select $1::int /*t='2'*/"))
     expect(await parsed("select '/*', 1 -- */")).not.toBe(await parsed("select '/*', 2 -- */"))
+  })
+})
+
+describe('a string of familiar statements', () => {
+  const isFamiliar = (sql: string): boolean => familiarPieces(sql, session.path().cache) !== undefined
+
+  test('needs no grammar, whatever its values', async () => {
+    const text = (n: number) =>
+      `begin; set local app.tenant = '${n};'; select b, current_setting('app.tenant') from t where a = ${n}; commit;`
+    for (let n = 1; n < 8; n++) await answer(text(n))
+    expect(isFamiliar(text(33))).toBe(true)
+    expect(await answer(text(33))).toContain('330|33;')
+  })
+
+  test('runs none of them where one is faulty, and tells the place in the whole string', async () => {
+    const text = (value: string, end: string) => `select 'é'; select b from t where a = '${value}'; ${end}`
+    for (let n = 1; n < 8; n++) await answer(text(`${n}`, 'reset work_mem'))
+    expect(isFamiliar(text('x', 'reset work_mem'))).toBe(true)
+    expect(await answer(text('x', 'reset work_mem'))).toMatch(/\n22P02 .* at 39 /)
+    expect(await answer(text('9', 'reset a b'))).toMatch(/^42601 .* at 52 /)
+  })
+
+  test.each([
+    'select 1 -- ; select 2',
+    'select 1 /* ; select 2; select 1 */',
+    'set app.a = $$; select 2; set app.a = $$',
+    `set app.a = E'\\'; select 2; set app.a = \\''`,
+    'set app.a = "; select 2; set app.a = "',
+    'select 1;\u00a0select 2',
+  ])('is not seen in %s', async (sql) => {
+    for (const known of ['select 1', 'select 1 -- ', 'select 2']) await answer(known)
+    expect(isFamiliar('select 1; select 2')).toBe(true)
+    expect(isFamiliar(sql)).toBe(false)
   })
 })
