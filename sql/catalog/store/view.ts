@@ -414,6 +414,9 @@ export class CatalogView implements Catalog {
   ownAll<K extends DescriptorKind>(kind: K): Iterable<RowOf[K]> {
     return this.local.all(kind)
   }
+  ownIn<K extends 'relation' | 'type'>(kind: K, namespace: Oid, name: string): readonly RowOf[K][] {
+    return this.local.named(kind, qualified(namespace, name))
+  }
   ownState(kind: DescriptorKind): MapState<Oid> {
     return this.local.state(kind)
   }

@@ -34,10 +34,17 @@ export function* userRows<K extends DescriptorKind>(
     if (!view.isBuiltin(kind, row.oid)) yield row
 }
 
+/** Where there are more, it is quicker to go through all descriptors once. */
+const SCHEMAS_ASKED_MAX = 16
 const byName = new LargeDerived<DescriptorKind, LazyIndex<Descriptor>>()
 
 /** In any schema. */
 function named<K extends DescriptorKind>(view: CatalogView, kind: K, wanted: Value): readonly RowOf[K][] {
+  if ((kind === 'relation' || kind === 'type') && view.ownCount('namespace') <= SCHEMAS_ASKED_MAX) {
+    const schemas = Array.from(view.namespaces(), ({ oid }) => oid)
+    const rows = schemas.flatMap((schema) => view.ownIn<'relation' | 'type'>(kind, schema, wanted as string))
+    return rows.sort((a, b) => a.oid - b.oid) as RowOf[K][]
+  }
   const known = byName.under(view)
   let index = known.get(kind)
   if (index === undefined) known.set(kind, (index = new LazyIndex<Descriptor>([[...view.ownAll(kind)]], nameOf)))

@@ -215,7 +215,8 @@ function userLookup(
 const NO_ROWS: readonly Row[] = []
 
 const listOf = (rows: Iterable<Row>): readonly Row[] => (Array.isArray(rows) ? rows : [...rows])
-const indexed = (runs: readonly (readonly Row[])[], column: number) => new LazyIndex(runs, (row) => row[column - 1]!)
+const indexed = (runs: readonly (readonly Row[])[], column: number) =>
+  new LazyIndex(runs, (row) => row[column - 1]!, column)
 
 /** Rows a descriptor makes in a table, about. */
 const PER_DESCRIPTOR: Readonly<Record<string, readonly [kind: DescriptorKind, rows: number]>> = {
