@@ -92,7 +92,8 @@ function part(path: string, from: number, to: number): string {
 /** A negative `start` counts from the end, a negative `length` leaves so many out there; without one it goes to the end. */
 function subpath(path: string, start: number, length?: number): string {
   const levels = labelsOf(path).length
-  const from = start < 0 ? levels + start : start
+  // PostgreSQL 15 goes round twice.
+  const from = start >= 0 ? start : start + (start < -levels ? 2 : 1) * levels
   if (length === undefined) return part(path, from, LEVELS_MAX)
   return part(path, from, length < 0 ? levels + length : from + length)
 }

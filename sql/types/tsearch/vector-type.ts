@@ -91,8 +91,21 @@ function printVector(v: TsVector): string {
   return out
 }
 
+/** Vectors are ordered by their size first, and a sort asks for each one's many times. */
+const sizes = new WeakMap<TsVector, number>()
+const COUNTED_ANEW_MAX = 8
+
+function sizeOf(v: TsVector): number {
+  let size = sizes.get(v)
+  if (size === undefined) {
+    size = 4 * v.lexemes.length + dataBytes(v)
+    if (v.lexemes.length > COUNTED_ANEW_MAX) sizes.set(v, size)
+  }
+  return size
+}
+
 export function compareTsVectors(a: TsVector, b: TsVector): number {
-  const size = 4 * (a.lexemes.length - b.lexemes.length) + dataBytes(a) - dataBytes(b)
+  const size = sizeOf(a) - sizeOf(b)
   if (size !== 0) return size
   if (a.lexemes.length !== b.lexemes.length) return a.lexemes.length - b.lexemes.length
   for (let i = 0; i < a.lexemes.length; i++) {

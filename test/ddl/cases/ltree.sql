@@ -70,6 +70,8 @@ select path, count(*) from tree where path ~ '*{3}' group by path order by path 
 select min(id), subpath(path, 1, 1) from tree where nlevel(path) > 1 group by 2 order by 2 limit 2;
 select extname, extversion from pg_extension where extname = 'ltree';
 drop extension ltree;
+select subpath('a.b.c', -5), subpath('a.b.c', -4, 1);
+select subpath('a.b.c', -7);
 drop table tree;
 drop extension ltree;
 select 'a'::ltree;
