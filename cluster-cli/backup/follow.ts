@@ -126,6 +126,7 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
   // No time before the end of the first backup can be restored.
   const from = resumed !== undefined && last.clocks === 'agree' ? showMoment(written) : showTime(Date.now())
   say(`every commit from ${from} on is kept in ${archive.folder}; Ctrl+C ends it`)
+  const noteCluster = await clusterWatch(archive, client, store, say)
   try {
     for (let answer = first; ; ) {
       const { piece, timing } = answer
@@ -139,10 +140,31 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
         last = upTo === 0 ? undefined : timing
         if (upTo !== 0) written = upTo
       }
+      if (upTo !== 0) await noteCluster()
       answer = await next(upTo === 0 ? after : upTo)
     }
   } finally {
     await writer.close()
+  }
+}
+
+/** Only a backup tells that a store has become a cluster's. Without one, the next primary would seem to be another server. */
+async function clusterWatch(
+  archive: Archive,
+  client: pg.Client,
+  store: string,
+  say: (line: string) => void,
+): Promise<() => Promise<void>> {
+  const { sources } = await readSources(archive)
+  let known = sources.flat().findLast(({ backup }) => backup.store === store)?.backup.cluster
+  let askedAt = Number.NEGATIVE_INFINITY
+  return async () => {
+    if (performance.now() - askedAt < RETRY_MS) return
+    askedAt = performance.now()
+    const cluster = await clusterOf(client)
+    if (cluster === undefined || cluster === known) return
+    await backUp(archive, client, say)
+    known = cluster
   }
 }
 
@@ -181,11 +203,7 @@ async function goOn(
     return undefined
   }
   const source = sources.find((each) => storesOf(each).has(store))!
-  const cluster = await clusterOf(client)
-  // Only a backup tells that this store has joined the others.
-  let isDue = sources.some(
-    (each) => each !== source && each.some(({ backup }) => cluster !== undefined && backup.cluster === cluster),
-  )
+  let isDue = false
   // Else the newest backup would be one whose changes have ended, and --keep might take away the one that these follow.
   for (const other of storesOf(source))
     isDue ||= other !== store && ((await lastMoment(archive.folder, other)) ?? last) > last

@@ -1,4 +1,5 @@
 /** Whose backup `restore --at` takes where a folder has the changes of several servers. */
+
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -8,9 +9,10 @@ import { setTimeout } from 'node:timers/promises'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { lastMoment } from '../../cluster-cli/backup/changes.ts'
+import { readSources } from '../../cluster-cli/backup/sources.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
-import { ask } from '../support/cluster.ts'
+import { ask, following, nodeStarter } from '../support/cluster.ts'
 import { type StartOptions, startAlopex, type TestServer } from '../support/server.ts'
 
 const COMMAND = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
@@ -125,4 +127,17 @@ test('an older backup takes the place of a damaged one', PATIENT, async () => {
   expect(await rowsIn(data)).toEqual(['after', 'between'])
   rmSync(older[0]!)
   expect(restore(archive.folder, '--at', time).stderr).toMatch(/is missing.*no older backup/s)
+})
+
+test('a followed server that gets replicas is one source with them', PATIENT, async () => {
+  const archive = new Archive(join(folder, 'grown'))
+  const startNode = nodeStarter()
+  const first = await startNode('first')
+  await follow(first, archive.folder)
+  await startNode('second', '--mode', 'replica', ...following(first))
+  await expect.poll(() => archive.names(), PATIENT).toHaveLength(2)
+  const where = ['-h', first.host, '-p', `${first.port}`]
+  expect(spawnSync(process.execPath, [COMMAND, 'replication', 'switchover', ...where]).status).toBe(0)
+  await expect.poll(() => archive.names(), PATIENT).toHaveLength(3)
+  expect((await readSources(archive)).sources).toHaveLength(1)
 })
