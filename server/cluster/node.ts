@@ -322,8 +322,8 @@ export class Node implements Cluster {
     const { engine } = this.#state
     const { folder, isDistributed } = this.#options
     const machine = machineOf(engine)
-    if (founds) await foundLog(engine, machine, this.#options, this.#self, this.#contact)
-    const store = openStoredLog(engine, machine, folder)
+    if (founds) await foundLog(engine, machine, this.#options, this.id, this.#self, this.#contact)
+    const store = openStoredLog(engine, machine, folder, this.id)
     if (isDistributed && readAgreement(store.contacts.get(CLUSTER)).isDistributed === undefined)
       throw new ConfigError(
         `${folder} belongs to a primary and its replicas: start it as before, and run alopex-cluster init --from`,
@@ -631,8 +631,7 @@ export class Node implements Cluster {
       )
       if (!this.members().some((member) => member.name === name)) return
     }
-    await this.#sharding.release(name)
-    await this.#membership.remove(name)
+    await this.#membership.remove(name, () => this.#sharding.release(name))
     await this.#serving.fitLog()
   }
   switchover(name: string | undefined): Promise<void> {

@@ -52,3 +52,16 @@ test('a member that has run without its node.json is not taken back', { timeout:
   renameSync(`${identity}.away`, identity)
   await expect(b.start()).rejects.toThrow('has run as a server of its own')
 })
+
+test('nor is one that has begun another cluster meanwhile', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await start('b', '--mode', 'replica', ...following(a))
+  await a.stop()
+  const identity = join(a.folder, 'node.json')
+  renameSync(identity, `${identity}.away`)
+  await a.start()
+  await a.stop()
+  renameSync(`${identity}.away`, identity)
+  await expect(a.start()).rejects.toThrow('is of another cluster')
+})

@@ -51,6 +51,8 @@ export class Membership {
   readonly #options: MembershipOptions
   readonly #roster: Roster
   #joining: Promise<void> = Promise.resolve()
+  /** It is to get nothing more. */
+  beingRemoved: NodeId | undefined
   /** When each replica last took something, or had everything. */
   readonly #movedOn = new Map<NodeId, { readonly match: number; readonly at: number }>()
   /** Who was asked to take over since this node became the primary, the latest last. */
@@ -317,10 +319,39 @@ export class Membership {
     return copy && { system: frameText(copy), ...(existsSync(file) && { settings: readFileSync(file, 'utf8') }) }
   }
 
-  async remove(name: string): Promise<void> {
+  /** One after the other: each counts on the nodes that stay. `release` throws where the node is still needed. */
+  async remove(name: string, release?: () => Promise<void>): Promise<void> {
+    for (let waited = 0; this.beingRemoved !== undefined; waited += 10) {
+      if (waited > this.#options.clusterTimeoutMs())
+        throw sqlError('55000', `"${this.#roster.nameOf(this.beingRemoved)}" is still being removed`)
+      await sleep(10)
+    }
     const node = this.#roster.named(name)
     if (node === this.#roster.group.leader)
       throw sqlError('55000', `"${name}" is the primary`, { hint: 'Switch over first.' })
+    this.beingRemoved = node
+    try {
+      await release?.()
+      this.#requireMajorityWithout(node)
+      await this.#takeOut(node)
+    } finally {
+      this.beingRemoved = undefined
+    }
+  }
+
+  /** Of two that are left the primary alone votes. */
+  #requireMajorityWithout(node: NodeId): void {
+    const roster = this.#roster
+    const { voters } = roster.group.members
+    const left = [...voters].filter((voter) => voter !== node)
+    const away = left.filter((voter) => !roster.isThere(voter)).map((voter) => roster.nameOf(voter))
+    if (roster.group.role === 'leader' && voters.has(node) && left.length > 2 && 2 * away.length >= left.length)
+      throw sqlError('55000', `without "${roster.nameOf(node)}", the cluster would have no majority`, {
+        hint: `Start or remove ${away.join(' or ')} first.`,
+      })
+  }
+
+  async #takeOut(node: NodeId): Promise<void> {
     // It may come back without knowing, and must not be taken for a later node.
     await this.#change(
       ofAgreement,
@@ -385,12 +416,14 @@ export class Membership {
         () => this.#roster.group.applied >= index,
       )
       await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
-      await this.#betweenCommits(() =>
-        this.#propose([
-          { kind: 'voter', node: target },
-          { kind: 'learner', node: self },
-        ]),
-      )
+      await this.#betweenCommits(() => {
+        // A step for a node that was removed meanwhile would bring it back.
+        if (this.#roster.contacts().has(target))
+          this.#propose([
+            { kind: 'voter', node: target },
+            { kind: 'learner', node: self },
+          ])
+      })
     }
     await this.#awaitSuccessor(() => this.#roster.group.leader !== self)
   }

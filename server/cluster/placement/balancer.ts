@@ -106,7 +106,10 @@ export class Balancer {
     if (successor !== undefined && !this.#steps.has(SYSTEM_RANGE)) this.#goOn(this.#handOver(successor), [SYSTEM_RANGE])
     // In the pause after a hand-over that has failed, repairs go on.
     if (this.#steps.get(SYSTEM_RANGE)?.kind === 'lead') return
-    for (const step of this.#plan(picture))
+    // A removal has made sure that no range needs its node.
+    const { beingRemoved } = this.#options.membership
+    const isSafe = (step: Step): boolean => !('holders' in step && step.holders.some((node) => node === beingRemoved))
+    for (const step of this.#plan(picture).filter(isSafe))
       this.#goOn(this.#take(step, picture), step.kind === 'merge' ? [step.range, step.next] : [step.range])
   }
 

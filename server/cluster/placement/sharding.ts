@@ -194,6 +194,9 @@ export class NodeSharding implements Sharding {
     this.#requirePlaces()
     const [leader] = named as [NodeId]
     const holders = typeof to === 'string' ? withHolder(picture, range, leader) : named
+    const { beingRemoved } = this.#parts.membership
+    if (beingRemoved !== undefined && holders.includes(beingRemoved))
+      throw sqlError('55000', `"${this.#roster.nameOf(beingRemoved)}" is being removed`)
     const wasThere = range.leader === leader && holders.toSorted().join() === range.holders.toSorted().join()
     const reason = 'it was asked for'
     if (!(await balancer.move(range, { kind: 'move', holders, leader, reason, isByHand: true })))
@@ -208,11 +211,12 @@ export class NodeSharding implements Sharding {
     const { draining: before = [] } = roster.agreement
     if (before.includes(node) === isDraining) return false
     if (isDraining) this.#requirePlaces()
-    if (isDraining && [...roster.contacts().keys()].every((other) => other === node || before.includes(other)))
-      throw sqlError('55000', `"${name}" is the last node that does not drain`)
-    await this.#parts.membership.agree(({ draining = [] }) => ({
-      draining: [...draining.filter((other) => other !== node), ...(isDraining ? [node] : [])].sort((a, b) => a - b),
-    }))
+    await this.#parts.membership.agree(({ draining = [] }) => {
+      const others = draining.filter((other) => other !== node)
+      if (isDraining && [...roster.contacts().keys()].every((other) => other === node || others.includes(other)))
+        throw sqlError('55000', `"${name}" is the last node that does not drain`)
+      return { draining: [...others, ...(isDraining ? [node] : [])].sort((a, b) => a - b) }
+    })
     // A coordinator that drains ends its sessions: this one is answered first.
     if (node !== roster.self) balancer.turn()
     return true

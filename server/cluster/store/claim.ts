@@ -16,7 +16,7 @@ const STALE_MS = 12_000
 /** By path, how many claims of this process overlap. */
 const claims = new Map<string, number>()
 
-export async function whileClaimed(folder: string, work: () => Promise<void>): Promise<void> {
+export async function whileClaimed<T>(folder: string, work: () => Promise<T>): Promise<T> {
   const path = join(folder, CLAIM)
   const before = claims.get(path) ?? 0
   const file = openSync(path, before === 0 ? 'w' : 'a', 0o600)
@@ -24,7 +24,7 @@ export async function whileClaimed(folder: string, work: () => Promise<void>): P
   const touching = setInterval(() => futimesSync(file, new Date(), new Date()), TOUCH_MS).unref()
   try {
     if (before === 0) writeSync(file, `${process.pid}`)
-    await work()
+    return await work()
   } finally {
     clearInterval(touching)
     closeSync(file)

@@ -34,6 +34,7 @@ import {
 } from '../members/entrance.ts'
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
 import { freePort } from '../members/port.ts'
+import { whileClaimed } from './claim.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
@@ -365,9 +366,11 @@ export async function joinCluster(
     writeIdentity(folder, identity)
     if (settings !== undefined) await writeFile(join(folder, SETTINGS), settings, { mode: 0o600, flush: true })
     if (system !== undefined) return { identity, system: readFrame(system) as SystemCopy }
-    const blocks = isPushed ? await moveIn(folder).then(() => 0) : await copyStore(client, folder)
-    await rm(join(folder, UNFINISHED))
-    return { identity, blocks }
+    return await whileClaimed(folder, async () => {
+      const blocks = isPushed ? await moveIn(folder).then(() => 0) : await copyStore(client, folder)
+      await rm(join(folder, UNFINISHED))
+      return { identity, blocks }
+    })
   } catch (error) {
     const { DatabaseError } = await driver()
     if (error instanceof DatabaseError)

@@ -17,18 +17,24 @@ type Machine = ReturnType<typeof openMachine>
 
 /** It goes with the log. */
 const STRAYED = groupKey(rangeId(1), 'strayed')
+/** The cluster whose log it is. Those that earlier releases have begun do not say. */
+const OWNER = groupKey(rangeId(1), 'owner')
 
 export const loadRangeGroups = () => import('../../../replication/ranges/ranges.ts')
 
 export const machineOf = (engine: Engine): Machine => openMachine(engine, 'range/1', () => {})
 
-export function openStoredLog(engine: Engine, machine: Machine, folder: string): EntryStore {
+export function openStoredLog(engine: Engine, machine: Machine, folder: string, cluster: string): EntryStore {
   const store = EntryStore.open(engine, machine.appliedIndex())
   if (store === undefined)
     throw new ConfigError(`${folder} belongs to a node of a cluster and holds no data: empty it, and join again`)
   if (engine.getRaw('raft', STRAYED) !== undefined)
     throw new ConfigError(
       `${folder} has run as a server of its own, so its rows may not be its cluster's: start it without node.json, or join with an empty folder`,
+    )
+  if ((engine.getRaw('raft', OWNER)?.toString() ?? cluster) !== cluster)
+    throw new ConfigError(
+      `node.json in ${folder} is of another cluster than the data: start it without that file, or join with an empty folder`,
     )
   return store
 }
@@ -47,6 +53,7 @@ export async function foundLog(
   engine: Engine,
   machine: Machine,
   { folder, isDistributed, setting, meaning, reunion, replication = FIRST_AGREEMENT.replication }: NodeOptions,
+  cluster: string,
   self: NodeId,
   contact: Contact,
 ): Promise<void> {
@@ -63,6 +70,7 @@ export async function foundLog(
   const members = { ...NO_MEMBERS, voters: new Set([self]) }
   if (isDistributed) (await loadRangeGroups()).foundRanges(batch, engine, members)
   EntryStore.found(batch, members, contacts)
+  batch.putRaw('raft', OWNER, Buffer.from(cluster))
   await apply(machine, 1, batch)
   await syncStore(engine)
 }
