@@ -12,13 +12,12 @@ import { alterSetting } from '../../server/config/system-file.ts'
 import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
+import { RESTORING } from '../../storage/engine/missing-files.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
 import { changesAfter, lastMoment } from './changes.ts'
 import { endOf } from './locate.ts'
 
-/** In a target that is there: where it is put together, before the process's number. */
-const COMING = '.restoring-'
 /** Without it RocksDB sees no store. */
 const LAST_FILE = 'CURRENT'
 
@@ -73,7 +72,8 @@ export async function restoreBackup(
   const found = await archive.read(name)
   const target = resolve(data)
   const there = await entriesOf(target)
-  const [parent, prefix] = there === undefined ? [dirname(target), `.${basename(target)}${COMING}`] : [target, COMING]
+  const [parent, prefix] =
+    there === undefined ? [dirname(target), `.${basename(target)}${RESTORING}`] : [target, RESTORING]
   if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry, prefix)) === true)
     throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
   await mkdir(parent, { recursive: true })

@@ -79,24 +79,27 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     })
   local('start')
     .description('Starts those of its nodes that do not run.')
-    .action(async ({ data }: { readonly data: string }) => {
-      const cluster = new LocalCluster(data)
-      const { started, removed } = await cluster.start()
-      for (const { name } of removed) say(`${name} is a member no longer, and does not run; its folder can be deleted`)
-      sayStarted(cluster, started)
-    })
+    .action(({ data }: { readonly data: string }) =>
+      LocalCluster.inTurn(data, async (cluster) => {
+        const { started, removed } = await cluster.start()
+        for (const { name } of removed)
+          say(`${name} is a member no longer, and does not run; its folder can be deleted`)
+        sayStarted(cluster, started)
+      }),
+    )
   local('stop')
     .description('Stops the nodes that init or start have started, and names those that go on running.')
-    .action(async ({ data }: { readonly data: string }) => {
-      const cluster = new LocalCluster(data)
-      const others = await cluster.others()
-      const stopped = await cluster.stop()
-      say(stopped.length === 0 ? 'no node was running' : `stopped ${stopped.map(({ name }) => name).join(', ')}`)
-      for (const { name, address } of others)
-        say(
-          `${name} at ${address} has joined later, and goes on running: end it where it was started, by Ctrl+C or SIGTERM`,
-        )
-    })
+    .action(({ data }: { readonly data: string }) =>
+      LocalCluster.inTurn(data, async (cluster) => {
+        const others = await cluster.others()
+        const stopped = await cluster.stop()
+        say(stopped.length === 0 ? 'no node was running' : `stopped ${stopped.map(({ name }) => name).join(', ')}`)
+        for (const { name, address } of others)
+          say(
+            `${name} at ${address} has joined later, and goes on running: end it where it was started, by Ctrl+C or SIGTERM`,
+          )
+      }),
+    )
   program
     .command('join')
     .description(
@@ -206,9 +209,8 @@ function addTasks(program: Command): void {
       const id = await ofAnyNode(options, 'postgres', (at) => decommission(at, name, say))
       // However the cluster was reached, the node may be one that was started here.
       const folder = options.data ?? FOLDER
-      const cluster = LocalCluster.isIn(folder) ? new LocalCluster(folder) : undefined
-      const own = cluster?.memberOf(id, name)
-      if (own !== undefined) await cluster!.forget(own)
+      const own = LocalCluster.isIn(folder) ? new LocalCluster(folder).memberOf(id, name) : undefined
+      if (own !== undefined) await LocalCluster.inTurn(folder, (cluster) => cluster.forget(own))
       say(
         `${name} is a member no longer, ${own ? 'and does not run' : 'and can be stopped'}; its folder can be deleted`,
       )

@@ -4,6 +4,7 @@
  *     cluster.json      the nodes' names and ports
  *     node1/            a node's store        node1.log   what it says        node1.pid   its process, while it runs
  */
+
 import { execFileSync, spawn } from 'node:child_process'
 import {
   closeSync,
@@ -26,6 +27,7 @@ import { freePortFrom } from '../free-port.ts'
 import { connected, replicationStatus } from '../replication/replication.ts'
 import { inNewFolder } from './new-folder.ts'
 import { firstAnswering } from './reach.ts'
+import { inTurn, withoutLinks } from './turns.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 const HOST = '127.0.0.1'
@@ -41,25 +43,38 @@ export interface LocalNode {
   readonly clusterPort: number
 }
 
+type Fill = (store: string) => Promise<unknown>
+
 export class LocalCluster {
   readonly folder: string
   nodes: readonly LocalNode[]
+  #hasServed = false
 
   static isIn(folder: string): boolean {
     return existsSync(join(folder, 'cluster.json'))
   }
 
-  /** Resolves when its nodes serve. Where that fails, nothing is left of it. `fill` makes the store that it begins with. */
-  static async init(
+  /** For whatever starts or stops its nodes. */
+  static inTurn<T>(folder: string, work: (cluster: LocalCluster) => Promise<T>): Promise<T> {
+    return inTurn(folder, () => work(new LocalCluster(folder)))
+  }
+
+  /** Resolves when its nodes serve. Where the first one never does, nothing is left of it. `fill` makes the store that it begins with. */
+  static init(folder: string, count: number, port: number, clusterPort: number, fill?: Fill): Promise<LocalCluster> {
+    return inTurn(folder, () => LocalCluster.#init(folder, count, port, clusterPort, fill))
+  }
+
+  static async #init(
     folder: string,
     count: number,
     port: number,
     clusterPort: number,
-    fill?: (store: string) => Promise<unknown>,
+    fill?: Fill,
   ): Promise<LocalCluster> {
     if (LocalCluster.isIn(folder))
       throw new Error(`${folder} holds a cluster already: alopex-cluster start --data ${folder}`)
-    if (existsSync(folder) && readdirSync(folder).length > 0) throw new Error(`${folder} is not empty`)
+    if (existsSync(folder) && readdirSync(folder).length > 0)
+      throw new Error(`${folder} is not empty: name another, or delete it if an init or recover was broken off there`)
     if (Math.abs(port - clusterPort) < count || Math.max(port, clusterPort) + count > 65_536)
       throw new Error(`${count} nodes need ${count} ports from --port on, and ${count} others from --cluster-port on`)
     const nodes = Array.from({ length: count }, (_, n) => ({
@@ -77,23 +92,24 @@ export class LocalCluster {
     return await inNewFolder(folder, () => LocalCluster.#found(folder, nodes, fill))
   }
 
-  static async #found(
-    folder: string,
-    nodes: readonly LocalNode[],
-    fill?: (store: string) => Promise<unknown>,
-  ): Promise<LocalCluster> {
-    writeNodes(folder, nodes)
-    const cluster = new LocalCluster(folder)
+  static async #found(folder: string, nodes: readonly LocalNode[], fill?: Fill): Promise<LocalCluster> {
+    let cluster: LocalCluster | undefined
     try {
       await fill?.(join(folder, nodes[0]!.name))
+      // Not before: `start` would make an empty cluster of a folder whose filling was broken off.
+      writeNodes(folder, nodes)
+      cluster = new LocalCluster(folder)
       await cluster.start()
+      return cluster
     } catch (error) {
-      await cluster.stop()
+      await cluster?.stop()
+      // Clients may have written there already.
+      if (cluster instanceof LocalCluster && cluster.#hasServed)
+        throw new Error(`${(error as Error).message}\nTo go on: alopex-cluster start --data ${folder}`)
       for (const name of ['cluster.json', ...nodes.flatMap(({ name }) => [name, `${name}.log`])])
         rmSync(join(folder, name), { recursive: true, force: true })
       throw error
     }
-    return cluster
   }
 
   constructor(folder: string) {
@@ -156,6 +172,7 @@ export class LocalCluster {
         throw new Error(`${name} did not start: ${/^alopex-server: (.*)/m.exec(said())?.[1] ?? `see ${log}`}`)
       await sleep(LOOK_MS)
     }
+    this.#hasServed = true
     child.unref()
   }
 
@@ -185,6 +202,8 @@ export class LocalCluster {
     for (const end = performance.now() + PATIENCE_MS; ; await sleep(4 * LOOK_MS)) {
       const lack = await whatLacks().catch(passing)
       if (lack === undefined) return removed
+      const ended = this.nodes.find((node) => !removed.includes(node) && this.pidOf(node) === undefined)
+      if (ended !== undefined) throw new Error(`${ended.name} has ended meanwhile. Its log is in ${this.folder}`)
       if (performance.now() > end)
         throw new Error(`the nodes do not all serve: ${lack}. Their logs are in ${this.folder}`)
     }
@@ -221,7 +240,7 @@ export class LocalCluster {
 
   /** Stops a node that is a member no longer, for good. Its store stays. */
   async forget(node: LocalNode): Promise<void> {
-    this.nodes = this.nodes.filter((each) => each !== node)
+    this.nodes = this.nodes.filter(({ name }) => name !== node.name)
     writeNodes(this.folder, this.nodes)
     await this.stop([node])
   }
@@ -230,7 +249,8 @@ export class LocalCluster {
   pidOf(node: LocalNode): number | undefined {
     if (!existsSync(this.#pidFile(node))) return undefined
     const pid = Number(readFileSync(this.#pidFile(node), 'utf8'))
-    const isOwn = Number.isInteger(pid) && commandOf(pid).includes(` --data ${join(this.folder, node.name)} --name `)
+    const data = Number.isInteger(pid) ? / --data (\/.*) --name /s.exec(commandOf(pid))?.[1] : undefined
+    const isOwn = data !== undefined && withoutLinks(data) === withoutLinks(join(this.folder, node.name))
     return isOwn ? pid : undefined
   }
 

@@ -8,6 +8,8 @@ import { join } from 'node:path'
 import { EngineError } from './engine.ts'
 
 const CONSENT = '000000.log'
+/** In a restore's target: where the store is put together, before the process's number. */
+export const RESTORING = '.restoring-'
 
 /** Once the store is open: it holds for one loss. */
 export const forgetConsent = (folder: string): void => rmSync(join(folder, CONSENT), { force: true })
@@ -19,7 +21,9 @@ export function checkNothingIsMissing(folder: string): void {
   if (existsSync(join(folder, 'CURRENT'))) {
     checkLogIsThere(folder, names)
     checkManifestIsNewest(folder, names)
-  } else if (names.some((name) => /^\d+\.sst$/.test(name) || isLogFile(name)))
+  } else if (names.some((name) => name.startsWith(RESTORING)))
+    throw new EngineError('corruption', 'a restore into it has not finished. Wait for that, or run it again')
+  else if (names.some((name) => /^\d+\.sst$/.test(name) || isLogFile(name)))
     throw new EngineError(
       'corruption',
       'it has data files, and no file CURRENT. Put that back (one line: the name of the newest MANIFEST file), or restore a backup',

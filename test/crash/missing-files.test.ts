@@ -1,5 +1,5 @@
 /** Files that somebody takes out of a data folder. */
-import { cpSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { isLogFile } from '../../storage/engine/missing-files.ts'
@@ -64,4 +64,13 @@ test('a MANIFEST that is cut short or outdated deletes nothing', { timeout: LIMI
   writeFileSync(join(folder, 'CURRENT'), current)
   await server.start()
   expect(await ask(server, 'table t order by 1')).toEqual([[1], [2]])
+})
+
+test('no empty store is begun where a restore has not finished', { timeout: LIMIT_MS }, async () => {
+  const server = await nodeStarter()('only')
+  await server.stop()
+  rmSync(server.folder, { recursive: true })
+  mkdirSync(join(server.folder, '.restoring-7'), { recursive: true })
+  await expect(server.start()).rejects.toThrow('a restore into it has not finished')
+  expect(readdirSync(server.folder)).toEqual(['.restoring-7'])
 })

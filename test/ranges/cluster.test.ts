@@ -1,10 +1,12 @@
 /** A distributed cluster as `alopex-cluster` makes it: three processes, of which each is killed once while all are used. */
+
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { LocalCluster } from '../../cluster-cli/distributed/local-cluster.ts'
 import type { ClusterStatus } from '../../cluster-cli/distributed/ranges.ts'
 import { freePortFrom } from '../../cluster-cli/free-port.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until } from '../support/cluster.ts'
@@ -85,6 +87,26 @@ test('a recover that is refused leaves no folder', { timeout: LIMIT_MS }, async 
     expect(refused).toEqual({ code: 1, text: expect.stringContaining("the same node's") })
     expect(existsSync(join(folder, 'new'))).toBe(false)
   }
+})
+
+test('commands that start and stop take turns, however they name the folder', { timeout: LIMIT_MS }, async () => {
+  symlinkSync('two', join(folder, 'link'))
+  const port = await freePorts()
+  expect(
+    (await cluster('init', '--data', 'two', '--nodes', '1', '--port', `${port}`, '--cluster-port', `${port + 1}`)).code,
+  ).toBe(0)
+  onTestFinished(async () => void (await cluster('stop', '--data', 'two')))
+  expect((await cluster('stop', '--data', 'link')).text).toBe('stopped node1\n')
+  const starts = await Promise.all(['two', 'link', 'two'].map((data) => cluster('start', '--data', data)))
+  expect(starts.filter(({ text }) => text.includes('all nodes run already'))).toHaveLength(2)
+  expect((await cluster('stop', '--data', 'two')).text).toBe('stopped node1\n')
+  expect(await freePortFrom(port)).toBe(port)
+})
+
+test('a folder that is still being filled is no cluster to start', async () => {
+  const [data, port] = [join(folder, 'filling'), await freePorts()]
+  const fill = async () => void new LocalCluster(data)
+  await expect(LocalCluster.init(data, 1, port, port + 1, fill)).rejects.toThrow('there is no cluster in')
 })
 
 test('every node has the newest rows and roles at once, whatever a session sets', async () => {
