@@ -2,14 +2,18 @@
  * CREATE, ALTER and DROP DATABASE. A new one is a copy of its template: descriptors, rows, sequences. Outside of transaction
  * blocks only, as the copy is of what is committed.
  */
+
 import type { Node } from '@pgsql/types'
 import type { Key, Oid } from '../../storage/keys/brand.ts'
 import { databaseSpan, readVarint, sequenceKey, varint } from '../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
+import { relationSpan } from '../access/keys.ts'
 import { isSystemLocale } from '../catalog/builtin/system-locales.ts'
-import type { DatabaseRow } from '../catalog/catalog.ts'
+import type { DatabaseRow, RelationRow } from '../catalog/catalog.ts'
+import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../catalog/descriptors/subscription-schema.ts'
 import { ownedBy } from '../catalog/privileges/privileges.ts'
 import { preventInBlock } from '../session/control.ts'
+import { sliceOver } from '../session/scheduler.ts'
 import { SequenceCache } from '../session/sequences.ts'
 import { sqlError } from '../types/error.ts'
 import { collatorFor, isByteOrder } from '../types/text/collator.ts'
@@ -189,7 +193,8 @@ export function registerDatabases(): void {
     }
     const txn = session.transaction.ensure()
     session.server.catalogs.copyDatabase(txn, template.oid, row.oid)
-    copyRows(ddl, template.oid, row.oid)
+    copySequences(ddl, template.oid, row.oid)
+    await copyRows(ddl, template.oid, row.oid)
     editor.put('database', row)
     return 'CREATE DATABASE'
   })
@@ -218,6 +223,13 @@ export function registerDatabases(): void {
     }
     await requireUnused(ddl, row, `database "${row.name}" is being accessed by other users`)
     const txn = session.transaction.ensure()
+    const subscriptions = subscriptionsOf(ddl, row.oid)
+    if (subscriptions !== undefined && txn.anyIn(relationSpan(row.oid, subscriptions)))
+      session.context.notice(
+        'WARNING',
+        '01000',
+        `the slots of the subscriptions in "${row.name}" stay at their publishers: drop them there`,
+      )
     const sequences = [...session.server.catalogs.catalog(row.oid).ownAll('relation')].filter(
       (each) => each.kind === 'S',
     )
@@ -262,12 +274,15 @@ export function registerDatabases(): void {
   })
 }
 
-/** Rows and index entries under the other database's number; storage ids stay the same. Sequences begin where they stand. */
-function copyRows(ddl: Ddl, from: Oid, to: Oid): void {
+/** Rows and index entries under the other database's number; storage ids stay the same. */
+async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {
   const { session } = ddl
   const txn = session.transaction.ensure()
   const span = databaseSpan(from)
-  const scanner = txn.scan(span)
+  // As new as the descriptors: the sessions that were waited for may have written since this statement began.
+  const scanner = txn.scanNewest(span)
+  // Two subscribers would share one slot.
+  const subscriptions = subscriptionsOf(ddl, from)?.storageId
   const prefix = span.from.slice(0, 1) + varint(to)
   try {
     for (let page = scanner.next(1024); page !== undefined; page = scanner.next(1024)) {
@@ -277,13 +292,24 @@ function copyRows(ddl: Ddl, from: Oid, to: Oid): void {
         const valueEnd = keyEnd + page.buffer.readUInt32LE(at + 4)
         const key = page.buffer.toString('latin1', at + PAGE_HEADER_BYTES, keyEnd)
         const [, after] = readVarint(key, 1)!
-        txn.put((prefix + key.slice(after)) as Key, page.buffer.subarray(keyEnd, valueEnd))
+        if (subscriptions === undefined || readVarint(key, after)?.[0] !== subscriptions)
+          txn.put((prefix + key.slice(after)) as Key, page.buffer.subarray(keyEnd, valueEnd))
         at = valueEnd
       }
+      if (sliceOver()) await session.waits.turn()
     }
   } finally {
     scanner.close()
   }
+}
+
+function subscriptionsOf({ session }: Ddl, database: Oid): RelationRow | undefined {
+  const catalog = session.server.catalogs.catalog(database)
+  const schema = catalog.namespaceByName(SUBSCRIPTION_SCHEMA)
+  return schema && catalog.relationByName(schema.oid, SUBSCRIPTION_TABLE)
+}
+
+function copySequences({ session }: Ddl, from: Oid, to: Oid): void {
   for (const row of session.server.catalogs.catalog(from).ownAll('relation')) {
     if (row.kind !== 'S') continue
     // Where it stands, not what it has reserved ahead.

@@ -16,6 +16,7 @@ import {
   type Ddl,
   defineDdl,
   itemsOf,
+  lockObject,
   openRelation,
   requireMember,
   requireOwner,
@@ -502,6 +503,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
         throw sqlError('42501', 'permission denied to rename database')
       if (editor.databaseByName(name) !== undefined) throw sqlError('42P04', `database "${name}" already exists`)
       if (row.oid === editor.databaseOid) throw sqlError('0A000', 'current database cannot be renamed')
+      await lockObject(ddl, `database ${row.oid}`, 'access-exclusive')
       await requireUnused(ddl, row, `database "${row.name}" is being accessed by other users`)
       editor.put('database', { ...row, name })
       return

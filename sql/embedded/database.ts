@@ -429,6 +429,9 @@ class Node implements EmbeddedDatabase, Server {
     const row = shared.databaseByName(options.database)
     if (row === undefined)
       throw sqlError('3D000', `database "${options.database}" does not exist`, { severity: 'FATAL' })
+    // It is being dropped or renamed.
+    if (options.isSteering !== true && this.kv.excludesReader(`database ${row.oid}`, 0))
+      return new Promise((resolve) => setTimeout(resolve, LOGIN_AGAIN_MS)).then(() => this.connect(options))
     if (!row.allowConnections)
       throw sqlError('55000', `database "${options.database}" is not currently accepting connections`, {
         severity: 'FATAL',
@@ -678,6 +681,7 @@ class Node implements EmbeddedDatabase, Server {
 /** For statements to notice that their sessions end. */
 const ENDING_MS = 100
 const SWEEP_MS = 1000
+const LOGIN_AGAIN_MS = 20
 
 /** Throws 57P03. A superuser gets in by setting the parameter when connecting. */
 function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {

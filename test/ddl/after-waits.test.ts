@@ -56,3 +56,15 @@ test('OWNED BY keeps a grant', async () => {
   await behind('LOCK t', 'ALTER SEQUENCE s OWNED BY t.a', 'GRANT USAGE ON s TO PUBLIC')
   expect(await db.ask(`SELECT has_sequence_privilege('public', 's', 'USAGE')`)).toBe('t\nSELECT 1')
 })
+
+test('two INHERITs make no circle', async () => {
+  await db.ask('CREATE TABLE a (); CREATE TABLE b () INHERITS (a); CREATE TABLE c (); CREATE TABLE d () INHERITS (c)')
+  expect(await behind('ALTER TABLE c INHERIT b', 'ALTER TABLE a INHERIT d')).toContain('circular inheritance')
+})
+
+test('a new partition checks what is being attached deep in the default one', async () => {
+  await db.ask(`CREATE TABLE p (i int, j int) PARTITION BY LIST (i); CREATE TABLE l AS SELECT 2 i, 1 j;
+    CREATE TABLE d PARTITION OF p DEFAULT PARTITION BY LIST (j); CREATE TABLE e PARTITION OF d DEFAULT PARTITION BY LIST (j)`)
+  const attach = 'ALTER TABLE e ATTACH PARTITION l FOR VALUES IN (1)'
+  expect(await behind(attach, 'CREATE TABLE k PARTITION OF p FOR VALUES IN (2)')).toContain('23514')
+})

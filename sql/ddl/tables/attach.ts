@@ -191,8 +191,18 @@ export async function inherit(ddl: Ddl, child: RelationRow, command: AlterTableC
   forbidOtherPersistence(parent, child)
   if (child.parents?.includes(parent.oid) === true)
     throw sqlError('42P07', `relation "${parent.name}" would be inherited from more than once`)
+  await lockAncestors(ddl, parent)
   forbidCircle(ddl, parent, child)
-  adopt(ddl, parent, child)
+  adopt(ddl, current(ddl, parent.oid), current(ddl, child.oid))
+}
+
+/** One of them may be getting a parent that closes a circle with this one. */
+async function lockAncestors(ddl: Ddl, table: RelationRow): Promise<void> {
+  const ancestors = new Set(table.parents)
+  for (const ancestor of ancestors) {
+    await lockRelation(ddl, ancestor, 'access-share')
+    for (const parent of ddl.editor.relation(ancestor)?.parents ?? []) ancestors.add(parent)
+  }
 }
 
 export async function disinherit(ddl: Ddl, child: RelationRow, command: AlterTableCmd): Promise<void> {

@@ -7,7 +7,7 @@ import type { Expression } from '../../plan/expression.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { current, type Ddl, lockRelation } from '../context.ts'
+import { current, type Ddl, lockPartitions, lockRelation } from '../context.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
 import { requireNotWritten } from './in-use.ts'
 import { inChild } from './inherit.ts'
@@ -23,8 +23,8 @@ export async function checkDefault(
   fresh: boolean,
 ): Promise<void> {
   await lockRelation(ddl, fallback.oid, 'access-exclusive')
+  await lockPartitions(ddl, fallback.oid, 'access-exclusive')
   for (const { table } of membersOf(ddl.editor, fallback)) {
-    await lockRelation(ddl, table.oid, 'access-exclusive')
     requireNotWritten(ddl, table.oid, fresh ? 'CREATE TABLE .. PARTITION OF' : 'ALTER TABLE', parent)
   }
   await checkRows(
