@@ -256,6 +256,10 @@ class Run {
       this.#migration = undefined
       throw new Error(UNDONE)
     }
+    if (state === 'moved' && migration.phase !== undefined) {
+      this.#migration = undefined
+      throw new Error('has moved to another server, and this target lacks its last changes: drop the target database')
+    }
     if (state === 'moved') {
       this.#route.say(
         `has moved already${(await migration.isTargetEmpty()) ? ', but the target has nothing of it: to move it there, --undo first' : ''}`,

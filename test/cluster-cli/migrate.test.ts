@@ -78,6 +78,18 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   const leftAtSource = (database: string): Promise<string> =>
     run(source, database, 'select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)')
 
+  test('a target that has lost to another one is not called switched', { timeout: LIMIT_MS }, async () => {
+    await make('courted', 'create table t (id int primary key)')
+    const live = migrate('courted', '--live')
+    await live.isCurrent()
+    live.child.kill('SIGKILL')
+    await live.ended
+    expect((await migrate('courted', '-d', 'winner', '--switch').ended).code).toBe(0)
+    const late = await migrate('courted', '--switch').ended
+    await migrate('courted', '--undo').ended
+    expect(late).toMatchObject({ code: 1, said: expect.stringContaining('has moved to another server') })
+  })
+
   test('everything arrives once, the switch sends clients on, and can be undone', { timeout: LIMIT_MS }, async () => {
     await make('shop', BEFORE!)
     const live = migrate('shop', '--live')
