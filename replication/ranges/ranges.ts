@@ -142,6 +142,12 @@ export class RangeGroups {
     )
   }
 
+  /** The sets of nodes of which a majority commits, as this node's copy of the range knows them: two while its members change. */
+  electoratesOf(id: RangeId): readonly (readonly NodeId[])[] {
+    const members = this.groupOf(id)?.members
+    return members === undefined ? [] : [[...members.voters], [...members.outgoing]]
+  }
+
   /** Of all their logs, what that member lacks; only the coordinator knows. */
   lagBytes(node: NodeId): number {
     return this.#lagsOf(node).reduce((sum, [, bytes]) => sum + bytes, 0)

@@ -481,7 +481,7 @@ export class Node implements Cluster {
   #retire(): void {
     this.#options.log.warn(`${REMOVED}: it answers nobody, and can be stopped`)
     this.database.absence = sqlError('57P03', REMOVED, { severity: 'FATAL' })
-    this.#roster.closeGroups()
+    this.#roster.stepAside()
     void this.#serving.inTurn(() => sleep(FAREWELL_MS).then(() => this.#serving.close()))
   }
 

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { CLUSTER } from '../../../replication/log/entry-store.ts'
-import { everyone, VOTERS_MAX } from '../../../replication/raft/members.ts'
+import { everyone } from '../../../replication/raft/members.ts'
 import { type MembersStep, NO_DATA } from '../../../replication/raft/message.ts'
 import type { SystemCopy } from '../../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../../replication/transport/mesh.ts'
@@ -132,7 +132,8 @@ export class Membership {
 
   #lookForVoters(): void {
     const { learners, voters, outgoing } = this.#roster.members
-    if (outgoing.size > 0) return
+    // A removal counts on the voters as they are.
+    if (outgoing.size > 0 || this.beingRemoved !== undefined) return
     // Older nodes do not know how an asynchronous primary is replaced.
     if (this.#roster.agreement.replication === 'async' && this.#roster.version < 3) {
       const others = [...voters].filter((node) => node !== this.#roster.self)
@@ -148,8 +149,9 @@ export class Membership {
       ])
       return
     }
-    if (ready.length < 2 || voters.size + 2 > VOTERS_MAX) return
-    this.#propose(ready.slice(0, 2).map((node) => ({ kind: 'voter', node })))
+    const count = this.#roster.votesToGive
+    if (count > 0 && ready.length >= count)
+      this.#propose(ready.slice(0, count).map((node) => ({ kind: 'voter', node })))
   }
 
   /** In a distributed cluster: it drains, or is dead. Its vote goes to a node that has none. */
@@ -180,12 +182,14 @@ export class Membership {
   /** A function is given what holds, whenever the change is proposed: another one may have come between. */
   async agree(change: Partial<Agreement> | ((now: Agreement) => Partial<Agreement>)): Promise<void> {
     const changed = () => (typeof change === 'function' ? change(this.#roster.agreement) : change)
-    const { replication = 'semi-sync', needsAll = false } = changed()
-    if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
-      throw notSupported('a distributed cluster whose commits wait for anything but a majority', {
-        hint: needsAll ? 'It is "cp" already, with the quorum "majority".' : undefined,
-      })
-    const wanted = (): Buffer => agreementBytes({ ...this.#roster.agreement, ...changed() })
+    const wanted = (): Buffer => {
+      const { replication = 'semi-sync', needsAll = false } = changed()
+      if (this.#roster.agreement.isDistributed && (replication !== 'semi-sync' || needsAll))
+        throw notSupported('a distributed cluster whose commits wait for anything but a majority', {
+          hint: needsAll ? 'It is "cp" already, with the quorum "majority".' : undefined,
+        })
+      return agreementBytes({ ...this.#roster.agreement, ...changed() })
+    }
     await this.#change(ofAgreement, wanted, () => wanted().equals(agreementBytes(this.#roster.agreement)))
   }
 

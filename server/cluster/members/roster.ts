@@ -162,12 +162,18 @@ export class Roster {
   get isCounted(): boolean {
     const { agreement, members } = this
     const mayGetVote =
-      members.learners.has(this.self) && members.learners.size > 1 && members.voters.size + 2 <= VOTERS_MAX
+      members.learners.has(this.self) && this.votesToGive > 0 && members.learners.size >= this.votesToGive
     return (
       (agreement.inStep.includes(this.self) || runsAhead(agreement, members)) &&
       !mayGetVote &&
       members.outgoing.size === 0
     )
+  }
+
+  /** At once, so that their number becomes odd: a removal may have left an even one. */
+  get votesToGive(): number {
+    const { size } = this.group.members.voters
+    return size >= VOTERS_MAX ? 0 : 1 + (size % 2)
   }
 
   get isOnlyVoter(): boolean {

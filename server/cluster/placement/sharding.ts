@@ -31,6 +31,8 @@ export interface ShardingParts {
 
 /** How often a move looks whether its range is still being split or merged. */
 const TURN_MS = 10
+/** A removal waits so long for ranges to do without its node, and other removals wait behind it. */
+const RELEASE_MS = 30_000
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0)
 
@@ -230,39 +232,57 @@ export class NodeSharding implements Sharding {
   /** Before a node is removed: it stops at once, and each of its ranges has to have a majority without it. */
   async release(name: string): Promise<void> {
     const roster = this.#roster
-    const balancer = this.#balancer
+    if (roster.ranges === undefined) return
     const node = roster.named(name)
-    if (balancer === undefined || node === roster.self) return
-    const staying = (nodes: readonly NodeId[]): number =>
-      nodes.filter((other) => other !== node && roster.isReady(other)).length
-    const needing = balancer.picture().ranges.filter(({ isPlaced, holders, state }) => {
-      const sets = isPlaced ? [holders, roster.placeOf(state).members] : []
-      return sets.some((nodes) => nodes.includes(node) && 2 * staying(nodes) <= nodes.length)
-    })
-    // Of two holders that are both there, one can go on alone.
-    const isPair = ({ holders, isBusy }: CountedRange): boolean =>
-      !isBusy && holders.length === 2 && holders.every((each) => roster.isReady(each))
-    const stuck = needing.find((range) => !isPair(range))
-    if (stuck !== undefined)
-      throw sqlError(
-        '55000',
-        `without "${name}", range ${stuck.id} would have no ${stuck.holders.length > 1 ? 'majority' : 'copy'}`,
-        { hint: this.#wayOut(name, stuck) },
-      )
     const reason = `${name} is being removed`
     const leave = (range: CountedRange): Promise<boolean> => {
       const holders = range.holders.filter((other) => other !== node)
-      return balancer.move(range, { kind: 'drain', holders, leader: undefined, reason })
+      return this.#coordinating.move(range, { kind: 'drain', holders, leader: undefined, reason })
     }
-    if ((await Promise.all(needing.map(leave))).includes(false))
-      throw sqlError('55000', `the ranges of "${name}" were moved meanwhile`, { hint: 'Try again.' })
+    // Of two holders that are both there, one can go on alone.
+    const isPair = ({ holders, isPlaced, isBusy }: CountedRange): boolean =>
+      isPlaced && !isBusy && holders.length === 2 && holders.every((each) => roster.isReady(each))
+    // What all hold follows the last removal by itself.
+    const isFollowing = ({ id, isPlaced }: CountedRange): boolean =>
+      !isPlaced && roster.ranges!.electoratesOf(id).some((nodes) => nodes.some((each) => !roster.contacts().has(each)))
+    // During each wait ranges may be split, and nodes may die.
+    for (const end = performance.now() + RELEASE_MS; performance.now() < end; await sleep(TURN_MS)) {
+      const needing = this.#needing(node)
+      if (needing.length === 0) return
+      const stuck = needing.find((range) => !isPair(range) && !isFollowing(range))
+      if (stuck !== undefined)
+        throw sqlError(
+          '55000',
+          `without "${name}", range ${stuck.id} would have no ${stuck.holders.length > 1 ? 'majority' : 'copy'}`,
+          { hint: this.#wayOut(name, stuck) },
+        )
+      const moves = Promise.all(needing.filter(isPair).map(leave))
+      await Promise.race([moves, sleep(end - performance.now(), undefined, { ref: false })])
+    }
+    throw sqlError('55000', `the ranges of "${name}" have not let it go yet`, { hint: 'Try again.' })
+  }
+
+  #needing(node: NodeId): readonly CountedRange[] {
+    const roster = this.#roster
+    const needs = (nodes: readonly NodeId[]): boolean =>
+      nodes.includes(node) &&
+      2 * nodes.filter((other) => other !== node && roster.isReady(other)).length <= nodes.length
+    return this.#coordinating
+      .picture()
+      .ranges.filter(({ id, isPlaced, holders, state }) =>
+        (isPlaced
+          ? [holders, roster.placeOf(state).members]
+          : [[...roster.group.members.voters], ...roster.ranges!.electoratesOf(id)]
+        ).some(needs),
+      )
   }
 
   /** A range is handed over only while it has a majority. */
-  #wayOut(leaving: string, { holders }: CountedRange): string {
+  #wayOut(leaving: string, { holders, isPlaced }: CountedRange): string {
     const roster = this.#roster
     const members = holders.filter((node) => roster.contacts().has(node))
     const away = members.filter((node) => !roster.isReady(node)).map((node) => roster.nameOf(node))
+    if (!isPlaced) return away.length > 0 ? `Start or remove ${away.join(' or ')} first.` : 'Try again.'
     if (2 * (members.length - away.length) > holders.length)
       return `alopex-cluster decommission ${leaving} hands its ranges over first.`
     return `It has none now: start ${away.join(' or ')}. After a loss for good, alopex-cluster recover makes a new cluster of what is left.`

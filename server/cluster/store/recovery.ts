@@ -167,6 +167,8 @@ export class Recovery {
   /** Another node was made the primary by force. What a witness has then belongs to a history that has ended. */
   metPromotion(promotion: number, from: NodeId): void {
     const { state, roster } = this.#parts
+    // One that was removed while it was away still takes these nodes for its own.
+    if (!roster.dialled().has(from)) return
     if (state.identity.isWitness !== true) {
       this.#promotion = Math.max(this.#promotion, promotion)
       this.setAside(from)
