@@ -130,11 +130,12 @@ function commands(): Command {
         const { followServer } = await import('./backup/follow.ts')
         await followServer(archive, connectionOf(server), say)
       }
+      const before = await archive.names()
       const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
       await warnIfMixed(archive, taken.name)
       if (server.keep !== undefined) {
-        const gone = await keepNewest(archive, taken.name, server.keep, warn)
+        const gone = await keepNewest(archive, taken.name, before, server.keep, warn)
         if (gone > 0) say(`${gone} older ${gone === 1 ? 'backup was' : 'backups were'} taken away`)
       }
     })

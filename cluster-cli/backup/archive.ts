@@ -103,6 +103,27 @@ export class Archive {
     return { name: wanted, backup }
   }
 
+  /** Undefined: another command has removed it since its name was listed. */
+  async readListed(name: string): Promise<Backup | undefined> {
+    try {
+      return (await this.read(name)).backup
+    } catch (error) {
+      if ((await this.names()).includes(name)) throw error
+      return undefined
+    }
+  }
+
+  /** Oldest first. Where one has gone meanwhile, another has come. */
+  async all(): Promise<Backup[]> {
+    const backups: Backup[] = []
+    for (const name of await this.names()) {
+      const backup = await this.readListed(name)
+      if (backup === undefined) return await this.all()
+      backups.push(backup)
+    }
+    return backups
+  }
+
   async write(made: Omit<Backup, 'format'>): Promise<string> {
     const isSpread = made.files.some(({ name }) => name === REST_FILE)
     const backup: Backup = { format: isSpread ? SPREAD_FORMAT : FORMAT, ...made }
@@ -170,8 +191,7 @@ export class Archive {
   /** Takes away contents that no list names: those that were `released`, and others once they are too old for a backup that is under way. */
   async sweep(released: readonly StoredFile[]): Promise<void> {
     const needed = new Set<string>()
-    for (const name of await this.names())
-      for (const { sha256 } of (await this.read(name)).backup.files) needed.add(sha256)
+    for (const { files } of await this.all()) for (const { sha256 } of files) needed.add(sha256)
     for (const { sha256 } of released) if (!needed.has(sha256)) await rm(this.contentsPath(sha256), { force: true })
     const folder = join(this.folder, 'contents')
     // File managers leave files of their own there.

@@ -289,10 +289,7 @@ async function outerFrame(paths: readonly string[], which: 'first' | 'last'): Pr
 /** Takes away what comes after none of the backups that are left. */
 export async function forgetChanges(archive: Archive): Promise<void> {
   const oldest = new Map<string, number>()
-  for (const name of (await archive.names()).reverse()) {
-    const { store, after } = (await archive.read(name)).backup
-    if (after !== undefined) oldest.set(store, after)
-  }
+  for (const { store, after } of (await archive.all()).reverse()) if (after !== undefined) oldest.set(store, after)
   const files = await allFiles(archive.folder)
   for (const store of new Set(files.flatMap(({ store }) => store ?? []))) {
     const paths = files.filter((file) => file.store === store).map(({ path }) => path)
@@ -301,7 +298,7 @@ export async function forgetChanges(archive: Archive): Promise<void> {
       const next = paths[i + 1]
       // A file holds what was committed before the next one begins.
       const isNeeded = after !== undefined && (next === undefined || (await beginningOf(next)) > after)
-      if (!isNeeded) await rm(path)
+      if (!isNeeded) await rm(path, { force: true })
     }
   }
 }

@@ -5,6 +5,7 @@
  * primary means a new backup. One that is primary again also gives what was committed meanwhile.
  */
 
+import { join } from 'node:path'
 import pg from 'pg'
 import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
@@ -12,7 +13,8 @@ import { watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { explained } from '../printing.ts'
 import { addressOf } from '../replication/replication.ts'
-import type { Archive } from './archive.ts'
+import { tryLock } from '../turns.ts'
+import { type Archive, BackupError } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
@@ -57,7 +59,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       })
       wasThere = true
       await watchForSilence(client, () => connectTo(config), { mustAnswer: true })
-      await follow(archive, client, (line) => {
+      await followAlone(archive, client, (line) => {
         isAway = false
         say(line)
       })
@@ -104,6 +106,16 @@ function isPassing(error: unknown): boolean {
   )
 }
 
+/** A second command would move the first one's hold, and its file would seem to end the first one's. */
+async function followAlone(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<never> {
+  // A store's name would take a checkpoint, for which the server may have no room.
+  const { rows } = await client.query<{ at: number }>("select date_part('epoch', pg_postmaster_start_time()) as at")
+  const unlock = await tryLock(join(archive.folder, `${client.port} ${rows[0]!.at}`))
+  if (unlock === undefined)
+    throw new BackupError(`another backup --follow of this server writes into ${archive.folder}`)
+  return await follow(archive, client, say).finally(unlock)
+}
+
 async function follow(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<never> {
   await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
   const name = await copyName(archive.folder)
@@ -126,8 +138,8 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
   // No time before the end of the first backup can be restored.
   const from = resumed !== undefined && last.clocks === 'agree' ? showMoment(written) : showTime(Date.now())
   say(`every commit from ${from} on is kept in ${archive.folder}; Ctrl+C ends it`)
-  const noteCluster = await clusterWatch(archive, client, store, say)
   try {
+    const noteCluster = await clusterWatch(archive, client, store, say)
     for (let answer = first; ; ) {
       const { piece, timing } = answer
       const after = timestamp(piece.readDoubleLE(0))
@@ -163,8 +175,11 @@ async function clusterWatch(
     askedAt = performance.now()
     const cluster = await clusterOf(client)
     if (cluster === undefined || cluster === known) return
-    await backUp(archive, client, say)
     known = cluster
+    // The changes matter more.
+    await backUp(archive, client, say).catch((error: unknown) =>
+      say(`the server has replicas now: take a backup. This one failed: ${explained(error)}`),
+    )
   }
 }
 

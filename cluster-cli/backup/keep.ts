@@ -11,17 +11,21 @@ import { type Listed, readSources } from './sources.ts'
 /** So far the changes of a running `backup --follow` may be behind. */
 const LAG_MS = 60_000
 
-/** Keeps `count` backups of the source of the backup `name`, that one among them. Answers how many went. */
+/**
+ * Keeps `count` backups of the source of the backup `name`, that one among them. Answers how many went.
+ * `before`: the names that there were when it began. Only those may go, or two commands at once would remove each other's.
+ */
 export async function keepNewest(
   archive: Archive,
   name: string,
+  before: readonly string[],
   count: number,
   warn: (line: string) => void,
 ): Promise<number> {
   const { sources, unreadable } = await readSources(archive)
   const own = sources.find((source) => source.some((each) => each.name === name)) ?? []
   // Names go by a clock, which may have been set back.
-  const others = own.filter((each) => each.name !== name)
+  const others = own.filter((each) => before.includes(each.name) && each.name !== name)
   const older = others.slice(0, Math.max(0, others.length - (count - 1)))
   const kept = own.filter((each) => !older.includes(each))
   const gone: Listed[] = []

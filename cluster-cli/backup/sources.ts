@@ -21,7 +21,9 @@ export async function readSources(archive: Archive): Promise<Sources> {
   const unreadable: string[] = []
   for (const name of await archive.names()) {
     try {
-      const listed = await archive.read(name)
+      const found = await archive.readListed(name)
+      if (found === undefined) continue
+      const listed = { name, backup: found }
       const joined = sources.filter((source) => source.some(({ backup }) => areKin(backup, listed.backup)))
       sources = [...sources.filter((source) => !joined.includes(source)), [...joined.flat(), listed].sort(byName)]
     } catch (error) {

@@ -25,9 +25,9 @@ import { VOTERS_MAX } from '../../replication/raft/members.ts'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
 import { freePortFrom } from '../free-port.ts'
 import { connected, replicationStatus } from '../replication/replication.ts'
+import { inTurn, withoutLinks } from '../turns.ts'
 import { inNewFolder } from './new-folder.ts'
 import { firstAnswering } from './reach.ts'
-import { inTurn, withoutLinks } from './turns.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 const HOST = '127.0.0.1'

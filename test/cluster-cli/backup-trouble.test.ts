@@ -116,7 +116,7 @@ test('a copy that comes back to a former primary takes a backup, and --keep leav
   await insert(first, 5)
   const [, , needed] = await archive.names()
   const warnings: string[] = []
-  await keepNewest(archive, name, 2, (line) => warnings.push(line))
+  await keepNewest(archive, name, await archive.names(), 2, (line) => warnings.push(line))
   await ask(first.server, 'alter role copier nologin')
   await ask(first.server, "select pg_terminate_backend(pid) from pg_stat_activity where usename = 'copier'")
   expect(await ended).toMatchObject({ code: '28000' })
@@ -171,7 +171,7 @@ test("a folder is shared by a cluster's nodes, a stranger, and a backup that is 
   const warnings: string[] = []
   const keepOne = async (connection: pg.ClientConfig) => {
     const { name } = await takeBackup(archive, connection)
-    await keepNewest(archive, name, 1, (line) => warnings.push(line))
+    await keepNewest(archive, name, await archive.names(), 1, (line) => warnings.push(line))
     return name
   }
   await keepOne({ ...primary.connection, user: 'copier' })

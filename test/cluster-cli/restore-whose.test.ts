@@ -9,7 +9,9 @@ import { setTimeout } from 'node:timers/promises'
 import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { lastMoment } from '../../cluster-cli/backup/changes.ts'
+import { keepNewest } from '../../cluster-cli/backup/keep.ts'
 import { readSources } from '../../cluster-cli/backup/sources.ts'
+import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
 import { ask, following, nodeStarter } from '../support/cluster.ts'
@@ -140,4 +142,20 @@ test('a followed server that gets replicas is one source with them', PATIENT, as
   expect(spawnSync(process.execPath, [COMMAND, 'replication', 'switchover', ...where]).status).toBe(0)
   await expect.poll(() => archive.names(), PATIENT).toHaveLength(3)
   expect((await readSources(archive)).sources).toHaveLength(1)
+})
+
+test('a second follower of the same server is refused', PATIENT, async () => {
+  const [archive, server] = [join(folder, 'twice'), await start()]
+  await follow(server, archive)
+  const words = [COMMAND, 'backup', archive, '--follow', '-h', server.host, '-p', `${server.port}`]
+  const { stderr } = spawnSync(process.execPath, words, { encoding: 'utf8', ...PATIENT })
+  expect(stderr).toContain('another backup --follow')
+})
+
+test('two backups at once that keep one do not remove each other', PATIENT, async () => {
+  const [archive, { host, port }] = [new Archive(join(folder, 'at once')), await start()]
+  const take = async () => (await takeBackup(archive, { host, port, user: 'postgres' })).name
+  const [old, ...fresh] = [await take(), await take(), await take()]
+  await Promise.all(fresh.map((name) => keepNewest(archive, name, [old], 1, expect.fail)))
+  expect(await archive.names()).toEqual(fresh)
 })
