@@ -6,8 +6,8 @@
  *                      docs.parquet …         each with its own table's schema: it can be read alone
  */
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
-import { join, resolve } from 'node:path'
+import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { ConfigError } from '../config/config.ts'
@@ -134,8 +134,12 @@ export async function exportTables(
       const schema = { ...(await schemaOfAll()), files, rowCounts }
       await writeFile(join(partial, SCHEMA_FILE), `${JSON.stringify(schema, undefined, 2)}\n`)
     }
-    await makeRoom(to)
+    if (tables.length > 1) for (const name of await readdir(partial)) await sync(join(partial, name))
+    await sync(partial)
+    if (await isEarlierExport(to)) await rename(to, join(workplace, 'earlier'))
     await rename(partial, to)
+    // A drop box may be written to, and not read.
+    await sync(dirname(to)).catch((error: NodeJS.ErrnoException) => error.code === 'EACCES' || Promise.reject(error))
   } finally {
     await rm(workplace, { recursive: true, force: true })
   }
@@ -228,13 +232,22 @@ function fileNames(tables: readonly Table[], extension: string): string[] {
   })
 }
 
-/** Takes away what an earlier export wrote there, and nothing else. */
-async function makeRoom(to: string): Promise<void> {
-  if (!existsSync(to)) return
-  if (!(await stat(to)).isDirectory()) {
-    await rm(to)
-    return
+/** Not every file system can do it for a folder. */
+async function sync(path: string): Promise<void> {
+  const file = await open(path)
+  try {
+    await file.sync()
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
+  } finally {
+    await file.close()
   }
+}
+
+/** False: nothing is there. Throws for a folder with anything else in it. */
+async function isEarlierExport(to: string): Promise<boolean> {
+  if (!existsSync(to)) return false
+  if (!(await stat(to)).isDirectory()) return true
   const present = await readdir(to)
   const schema = present.includes(SCHEMA_FILE)
     ? (JSON.parse(await readFile(join(to, SCHEMA_FILE), 'utf8')) as Partial<FolderSchema>)
@@ -242,5 +255,5 @@ async function makeRoom(to: string): Promise<void> {
   const own = new Set(schema.files === undefined ? [] : [SCHEMA_FILE, ...Object.values(schema.files)])
   const other = present.find((name) => !own.has(name))
   if (other !== undefined) throw new ConfigError(`${to} is a folder with other files in it: ${other}`)
-  await rm(to, { recursive: true })
+  return true
 }

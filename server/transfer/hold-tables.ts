@@ -1,20 +1,36 @@
 /**
  * TRUNCATE, and an ALTER TABLE that rewrites, do not heed snapshots: an older one finds the table empty. So a copy locks all its tables
- * before it reads the first, and makes sure that they are still stored where they were at its snapshot.
+ * before it reads the first, and makes sure that they are still stored and defined as they were at its snapshot.
  */
 import pg from 'pg'
 import { ConfigError } from '../config/config.ts'
 import { nameOf, ownRows } from './formats.ts'
 import type { Found } from './schema.ts'
 
-/** The relfilenode of each table, by its oid. */
-export type Storage = ReadonlyMap<number, number>
+/** By the tables' oids. */
+export type Storage = ReadonlyMap<number, Stored>
+
+interface Stored {
+  readonly oid: number
+  /** A partitioned table has none. */
+  readonly file: number | null
+  /** What the rows of an older snapshot may not fit: a column that was filled since, say. */
+  readonly definition: string | null
+}
+
+const STORED = `SELECT c.oid, nullif(relfilenode, 0) AS file, (SELECT string_agg(part, ' ' ORDER BY part) FROM (
+    SELECT concat_ws(' ', attnum, attname, atttypid, attnotnull) FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0
+    UNION ALL SELECT oid::text FROM pg_constraint WHERE conrelid = c.oid AND convalidated
+    UNION ALL SELECT indexrelid::text FROM pg_index WHERE indrelid = c.oid AND indisunique
+    UNION ALL SELECT inhrelid::text FROM pg_inherits WHERE inhparent = c.oid AND relkind = 'p'
+  ) AS parts (part)) AS definition
+  FROM pg_class c WHERE relkind IN ('r', 'p')`
 
 /** These functions know the present, whatever the snapshot is. */
 const PRESENT = `SELECT name, name::regclass::oid = known AS "isSame", member::oid AS oid, pg_relation_filenode(member) AS file
   FROM unnest($1::text[], $2::oid[]) AS t (name, known),
     LATERAL (SELECT name::regclass UNION SELECT relid FROM pg_partition_tree(name::regclass)) AS m (member)
-  WHERE name::regclass::oid <> known OR member::oid NOT IN (SELECT oid FROM pg_class WHERE relkind <> 'r')`
+  WHERE name::regclass::oid <> known OR member::oid NOT IN (SELECT oid FROM pg_class WHERE relkind NOT IN ('r', 'p'))`
 
 interface Present {
   readonly name: string
@@ -46,8 +62,7 @@ export async function untilHeld<T>(client: pg.ClientBase, copy: () => Promise<T>
 
 /** Has to be the query that takes the snapshot: Alopex's catalogs show the present. */
 export async function readStorage(client: pg.ClientBase): Promise<Storage> {
-  const text = "SELECT oid, relfilenode FROM pg_class WHERE relkind = 'r'"
-  return new Map((await client.query<[number, number]>({ text, rowMode: 'array' })).rows)
+  return new Map((await client.query<Stored>(STORED)).rows.map((row) => [row.oid, row]))
 }
 
 /** Until the transaction ends. Throws where it is too late for one of them. */
@@ -60,7 +75,13 @@ export async function holdTables(client: pg.ClientBase, tables: readonly Found[]
     throw new TooLateError(`${error.message} any more: the copy has to begin again`)
   }
   const { rows } = await client.query<Present>(PRESENT, [tables.map(nameOf), tables.map(({ oid }) => oid)])
-  const lost = rows.find(({ isSame, oid, file }) => !isSame || file !== storage.get(oid))
+  const now = await readStorage(client)
+  const lost = rows.find(({ isSame, oid, file }) => {
+    const then = storage.get(oid)
+    return !isSame || then === undefined || file !== (then.file ?? file) || now.get(oid)?.definition !== then.definition
+  })
   if (lost !== undefined)
-    throw new TooLateError(`${lost.name} was emptied, rewritten or replaced just now: the copy has to begin again`)
+    throw new TooLateError(
+      `${lost.name} was emptied, rewritten or replaced just now, or got another definition: the copy has to begin again`,
+    )
 }

@@ -39,6 +39,8 @@ test.each(['part', 'parted'])('%s is not emptied before its turn', { timeout: LI
 test.each([
   ['part', 'ALTER TABLE parted ALTER v TYPE bigint'],
   ['parted', 'TRUNCATE part; INSERT INTO part VALUES (2, 2)'],
+  ['a', 'ALTER TABLE a ADD m int; UPDATE a SET m = n; ALTER TABLE a DROP n; ALTER TABLE a RENAME m TO n'],
+  ['parted', 'ALTER TABLE parted DETACH PARTITION part'],
   ['a', 'ALTER TABLE a RENAME TO old; CREATE TABLE a AS TABLE old'],
 ])('%s is not exported empty after waiting for %s', { timeout: LIMIT_MS }, async (name, change) => {
   const { db, reader, writer, to } = await prepare()
