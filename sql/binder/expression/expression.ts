@@ -172,7 +172,9 @@ const HANDLERS: Handlers = {
   A_ArrayExpr: (b, scope, node) => bindArray(b, scope, node.elements ?? [], undefined, node.location),
   RowExpr: (b, scope, node) => {
     const fields = bindWithStars(b, scope, node.args ?? [])
-    return { kind: 'row', fields, names: undefined, type: OID.record, typmod: -1 }
+    // Only the rows that SEARCH and CYCLE add have any.
+    const names = node.colnames?.flatMap((name) => ('String' in name ? name.String.sval! : []))
+    return { kind: 'row', fields, names, type: OID.record, typmod: -1 }
   },
   CollateClause: (b, scope, node) => {
     const arg = bindExpression(b, scope, node.arg!)

@@ -32,6 +32,7 @@ export interface SearchCycle {
   readonly cycle: CTECycleClause | undefined
 }
 
+const DEPTH = '*DEPTH*'
 const LEFT = '*TLOCRN*'
 const RIGHT = '*TROCRN*'
 
@@ -136,7 +137,9 @@ export function checkSearchCycle(
 const text = (value: string): Node => ({ String: { sval: value } })
 const column = (...path: string[]): Node => ({ ColumnRef: { fields: path.map(text) } })
 const target = (val: Node, name?: string): Node => ({ ResTarget: { val, ...(name === undefined ? {} : { name }) } })
-const row = (args: Node[]): Node => ({ RowExpr: { args, row_format: 'COERCE_EXPLICIT_CALL' } })
+const row = (args: Node[], names: readonly string[]): Node => ({
+  RowExpr: { args, colnames: names.map(text), row_format: 'COERCE_EXPLICIT_CALL' },
+})
 const array = (element: Node): Node => ({ A_ArrayExpr: { elements: [element] } })
 const operator = (kind: 'AEXPR_OP' | 'AEXPR_OP_ANY', name: string, lexpr: Node, rexpr: Node): Node => ({
   A_Expr: { kind, name: [text('pg_catalog'), text(name)], lexpr, rexpr },
@@ -170,8 +173,10 @@ export function withSearchCycle(
   const { search, cycle } = clauses
   const added = clauses.columns.map((each) => each.name)
   const own = (alias: string) => names.map((each) => target(read(alias, each), each))
-  const rowOf = (alias: string, list: readonly Node[] | undefined, first?: Node) =>
-    row([...(first === undefined ? [] : [first]), ...namesOf(list).map((each) => read(alias, each))])
+  const rowOf = (alias: string, list: readonly Node[] | undefined, depth?: Node): Node => {
+    const fields = namesOf(list).map((each) => read(alias, each))
+    return depth === undefined ? row(fields, namesOf(list)) : row([depth, ...fields], [DEPTH, ...namesOf(list)])
+  }
   const left: Node[] = []
   const right: Node[] = []
   if (search !== undefined) {
@@ -179,7 +184,7 @@ export function withSearchCycle(
     const sequence = search.search_seq_column!
     const before = column(RIGHT, sequence)
     if (search.search_breadth_first === true) {
-      const depth: Node = { A_Indirection: { arg: before, indirection: [text('f1')] } }
+      const depth: Node = { A_Indirection: { arg: before, indirection: [text(DEPTH)] } }
       left.push(target(rowOf(LEFT, of, zero), sequence))
       right.push(target(rowOf(RIGHT, of, operator('AEXPR_OP', '+', depth, one)), sequence))
     } else {

@@ -42,7 +42,7 @@ function* classRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iterab
       relfilenode: stored ? row.storageId || row.oid : 0,
       reltablespace: 0,
       relpages: row.kind === 'S' || row.kind === 'i' ? Math.max(1, pages) : pages,
-      reltuples: row.kind === 'S' ? 1 : (statistics?.rows ?? (row.kind === 'i' ? 0 : -1)),
+      reltuples: row.kind === 'S' ? 1 : Math.fround(statistics?.rows ?? (row.kind === 'i' ? 0 : -1)),
       relallvisible: 0,
       reltoastrelid: 0,
       relhasindex: row.indexes.length > 0,
@@ -494,7 +494,7 @@ function* statisticRows(view: CatalogView, lookup: Parameters<RowSource>[1]): It
         slots.push({
           kind: MCV,
           operator: order?.eq ?? 0,
-          numbers: ArrayValue.of(column.commonFrequencies),
+          numbers: ArrayValue.of(column.commonFrequencies.map(Math.fround)),
           values: texts(scope, of.type, column.commonValues),
         })
       }
@@ -510,16 +510,16 @@ function* statisticRows(view: CatalogView, lookup: Parameters<RowSource>[1]): It
         slots.push({
           kind: CORRELATION,
           operator: order.lt,
-          numbers: ArrayValue.of([column.correlation]),
+          numbers: ArrayValue.of([Math.fround(column.correlation)]),
           values: null,
         })
       const record: Record<string, Value> = {
         starelid: statistics.oid,
         staattnum: column.column,
         stainherit: false,
-        stanullfrac: column.nullFraction,
-        stawidth: column.averageWidth,
-        stadistinct: column.distinct,
+        stanullfrac: Math.fround(column.nullFraction),
+        stawidth: Math.trunc(column.averageWidth),
+        stadistinct: Math.fround(column.distinct),
       }
       for (let n = 1; n <= 5; n++) {
         const slot = slots[n - 1]

@@ -2,12 +2,14 @@
  * From a pg_type row to the type's behaviour: base types are registered by sql/types; arrays, domains, enums and row
  * types are made here from their rows.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { arrayType } from '../../types/array/array.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
+import { OID } from '../../types/oids.ts'
 import { multirangeType, type RangeType, rangeType } from '../../types/range-types/range-type.ts'
 import { rareType } from '../../types/rare.ts'
-import { type CompositeColumn, compositeType, type StoredAttribute } from '../../types/record/composite.ts'
+import { type CompositeColumn, compositeType, recordType, type StoredAttribute } from '../../types/record/composite.ts'
 import { enumType } from '../../types/record/enum.ts'
 import { builtinTypes } from '../../types/registry.ts'
 import type { Type, TypeContext } from '../../types/type.ts'
@@ -24,7 +26,9 @@ export interface TypeSource {
 
 /** Throws 42704 for an oid that is no type, 0A000 for a type without behaviour. */
 export function behaviourOf(oid: Oid, source: TypeSource): Type {
-  const registered = builtinTypes.get(oid)
+  // Its fields may be of users' types.
+  if (oid === OID.record) return recordType(source)
+  const registered = oid === OID.recordArray ? undefined : builtinTypes.get(oid)
   if (registered !== undefined) return registered
   const row = source.typeRow(oid)
   if (row === undefined) throw sqlError('42704', `type with OID ${oid} does not exist`)

@@ -5,7 +5,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { spanOf } from '../datetime/compare.ts'
 import { sqlError } from '../error.ts'
-import { bound, type CallInfo, type FunctionBody, type FunctionTable, scalar } from '../function.ts'
+import { bound, type CallInfo, type FunctionBody, type FunctionTable, functionBodies, scalar } from '../function.ts'
 import { isArray, isScalar } from '../json/node.ts'
 import { int8Wrapped } from '../number/int.ts'
 import { OID } from '../oids.ts'
@@ -135,11 +135,24 @@ const HASHERS = new Map<Oid, Hasher>([
   [OID.jsonb, hashJsonb],
 ])
 
+/** By the names of types whose functions lie elsewhere: the plain one, and the one with a seed. */
+const OWN_FUNCTIONS = new Map([
+  ['citext', ['citext_hash', 'citext_hash_extended']],
+  ['hstore', ['hstore_hash', 'hstore_hash_extended']],
+  ['inet', ['hashinet', 'hashinetextended']],
+  ['cidr', ['hashinet', 'hashinetextended']],
+  ['macaddr', ['hashmacaddr', 'hashmacaddrextended']],
+  ['macaddr8', ['hashmacaddr8', 'hashmacaddr8extended']],
+  ['pg_lsn', ['pg_lsn_hash', 'pg_lsn_hash_extended']],
+  ['xid', ['hashint4', 'hashint4extended']],
+])
+
 /** How values of a type are hashed. Throws 42883 where the type has no hash function. */
 function hasherOf(type: Oid, context: TypeContext, wide: boolean): Hasher {
   const known = HASHERS.get(type)
   if (known !== undefined) return known
   const found = context.type(type)
+  if (found.baseOid !== undefined) return hasherOf(found.baseOid, context, wide)
   if (found.elementOid !== 0 && type !== OID.int2vector && type !== OID.oidvector)
     return hashElements(hasherOf(found.elementOid, context, wide))
   if (type === OID.record || 'columns' in found) return hashRow(context)
@@ -149,6 +162,11 @@ function hasherOf(type: Oid, context: TypeContext, wide: boolean): Hasher {
   }
   if (isRangeType(found)) return hashRange(hasherOf(found.bounds.oid, context, wide))
   if (isMultirangeType(found)) return hashMultirange(hashRange(hasherOf(found.rangeType.bounds.oid, context, wide)))
+  const body = functionBodies.get(OWN_FUNCTIONS.get(found.name)?.[Number(wide)] ?? '')
+  if (body?.kind === 'scalar') {
+    const run = body.run as (value: Value, seed: Int64 | undefined) => Int64
+    return (value, seed) => BigInt.asUintN(wide ? 64 : 32, BigInt(run(value, seed)))
+  }
   const name = context.names?.typeName(type) ?? found.name
   throw sqlError('42883', `could not identify ${wide ? 'an extended' : 'a'} hash function for type ${name}`)
 }

@@ -1,0 +1,25 @@
+-- Rows and arrays whose parts are of users' and extensions' types: joined, grouped and hashed.
+create extension citext;
+create extension hstore;
+create type mood as enum ('z', 'a');
+create domain whole int;
+create type pair as (m mood, w whole);
+create table t (p pair primary key, c citext[]);
+insert into t values ('(z,1)', '{a}'), ('(a,1)', '{A}'), ('(a,2)', null), ('(a,3)', null), ('(z,)', '{b}');
+select count(*) from t x join t y using (p);
+select count(*) from t x full join t y on x = y;
+select p from t where p not in (select p from t where c is null) order by 1;
+select count(distinct (c, 1)), count(distinct array[(c, p)]) from t;
+create table u as select p from t;
+alter table u add foreign key (p) references t;
+create function parts(p pair, out m mood, out n int) language sql as 'select p.m, 1';
+with x as materialized (select parts(p) r from t) select r, count(*) from x group by r order by r;
+select hash_array('{1}'::whole[]), hash_array_extended('{1}'::whole[], 7);
+select hash_array('{Ab}'::citext[]), hash_array_extended('{Ab}'::citext[], 7);
+select hash_array('{a=>b}'::hstore[]), hash_array_extended('{a=>b}'::hstore[], 7);
+select hash_record(r), hash_record_extended(r, 7) from (select '10.0.0.1'::inet, '10/8'::cidr, '0/1'::pg_lsn, '5'::xid, '08002b010203'::macaddr, '08002b010203'::macaddr8) r;
+analyze t;
+select null_frac, null_frac = 0.4::real, n_distinct from pg_stats where tablename = 't' and attname = 'c';
+with recursive r (i) as (select 1 union all select i + 1 from r where i < 2) search breadth first by i set p select to_json(p) from r;
+create view walked as with recursive r (i) as (select 1 union all select i + 1 from r where i < 2) search depth first by i set p cycle i set y using q select to_json(p) p, to_json(q) q from r;
+table walked;
