@@ -150,7 +150,11 @@ const MARKER = '@@@ block'
 
 /** The script with a marker before each block. */
 export const marked = (blocks: readonly ScriptBlock[]): string =>
-  blocks.map(({ text }, i) => `\\echo ${MARKER} ${i}\n${text}\n`).join('')
+  blocks.map(({ text }, i) => `\\echo ${MARKER} ${i}\n${withEndOfData(text)}\n`).join('')
+
+/** Newer releases of psql skip the data of a COPY that has failed: without an end, that is the rest of the script. */
+const withEndOfData = (text: string): string =>
+  /^\s*\\?copy\b[^;]*\bfrom\s+stdin\b/im.test(text) && !text.endsWith('\\.') ? `${text}\n\\.` : text
 
 /** What was printed for each block, by its number; a block that was not reached is missing. */
 export function printedBlocks(out: string): Map<number, string> {
