@@ -14,6 +14,7 @@ import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, DescriptorKind, NamespaceRow, RelationRow, RoleRow } from '../catalog/catalog.ts'
 import { CLASS } from '../catalog/classes.ts'
 import { DESCRIBE_FUNCTIONS } from '../catalog/functions/functions-describe.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import type { ACL_RIGHTS } from '../catalog/privileges/acl.ts'
 import { allows, memberships, ownedBy, securable } from '../catalog/privileges/privileges.ts'
@@ -157,7 +158,7 @@ export async function lockObject(
   ddl.session.transaction.ensure().beginStatement()
 }
 export const lockRelation = (ddl: Ddl, relation: Oid, mode: TableLockMode): Promise<void> =>
-  lockObject(ddl, `relation ${relation}`, mode)
+  lockObject(ddl, relationLock(ddl.session, relation), mode)
 /** The partitions of a locked table, on all levels: statements that name one do not lock the table above it. */
 export async function lockPartitions(ddl: Ddl, table: Oid, mode: TableLockMode): Promise<void> {
   if (ddl.editor.relation(table)?.partitioning === undefined) return
@@ -168,7 +169,7 @@ export async function lockPartitions(ddl: Ddl, table: Oid, mode: TableLockMode):
 }
 /** Without waiting; false when another has it. */
 export function tryLockRelation(ddl: Ddl, relation: Oid, mode: TableLockMode): boolean {
-  const granted = ddl.session.transaction.ensure().lockTarget(`relation ${relation}`, mode, 'skip')
+  const granted = ddl.session.transaction.ensure().lockTarget(relationLock(ddl.session, relation), mode, 'skip')
   if (granted === false) return false
   ddl.editor.rebase()
   ddl.session.transaction.ensure().beginStatement()

@@ -50,7 +50,8 @@ export async function dropLargeObjects(ddl: Ddl, role: Oid): Promise<void> {
     await lockLargeObject(ddl, object)
     const row = requireLargeObject(ddl, object, true)
     if (row.owner === role) removeObject(session.transaction.ensure(), session.databaseOid, object)
-    else changeLargeObject(ddl, object, { ...row, acl: row.acl!.filter((item) => !item.startsWith(`${role}=`)) })
+    else if (row.acl !== undefined)
+      changeLargeObject(ddl, object, { ...row, acl: row.acl.filter((item) => !item.startsWith(`${role}=`)) })
   }
 }
 export async function reassignLargeObjects(ddl: Ddl, role: Oid, owner: Oid): Promise<void> {

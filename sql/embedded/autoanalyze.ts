@@ -13,6 +13,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import { adoptAbandoned } from '../ddl/tables/temporary.ts'
@@ -111,7 +112,7 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
     const began = Date.now()
     await work(database, `analyze ${name}`, async (session, sink) => {
       const look = setInterval(() => {
-        if (server.kv.isAwaited(`relation ${table.oid}`)) session.cancel()
+        if (server.kv.isAwaited(relationLock(session, table.oid))) session.cancel()
       }, LOOK_MS)
       try {
         await session.query(`ANALYZE (SKIP_LOCKED) ${name}`, sink)

@@ -11,6 +11,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../storage/kv/kv.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan, PlannedStatement, TableLock } from '../plan/plan.ts'
 import type { Query } from '../plan/query.ts'
@@ -73,8 +74,8 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
   }
 }
 
-function tableLocks({ reads, writes, rowLocks, memberLocks }: Shared): TableLock[] {
-  const lock = (table: Oid, mode: TableLockMode): TableLock => ({ target: `relation ${table}`, mode })
+function tableLocks({ catalog, reads, writes, rowLocks, memberLocks }: Shared): TableLock[] {
+  const lock = (table: Oid, mode: TableLockMode): TableLock => ({ target: relationLock(catalog, table), mode })
   return [
     ...Array.from(writes, (table) =>
       lock(table, rowLocks.has(table) ? (memberLocks.get(table) ?? 'row-share') : 'row-exclusive'),

@@ -11,6 +11,7 @@ import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
 import type { Catalog, RoleRow } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
 import { Counters, RowChanges } from '../executor/counters.ts'
@@ -593,7 +594,7 @@ export abstract class Backend implements ContextHost {
 
   awaitAlterations(relations: Iterable<Oid>): void {
     for (const relation of relations) {
-      const target = `relation ${relation}`
+      const target = relationLock(this, relation)
       if (!this.kv.excludesReader(target, this.pid)) continue
       const granted = this.transaction.beforeWaiting().lockTarget(target, 'access-share', 'wait')
       if (granted instanceof Promise) throw new Suspend(granted, 'Lock')

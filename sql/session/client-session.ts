@@ -43,7 +43,6 @@ export class ClientSession extends Backend implements Session {
 
   holds(): string | undefined {
     const { tempNamespace } = this
-    if (this.settings.hasOwnValues) return 'changed settings'
     if (this.portals.named.size > 0) return 'an open cursor'
     if (this.onDiscard.length > 0) return 'a LISTEN'
     if (
@@ -52,7 +51,9 @@ export class ClientSession extends Backend implements Session {
     )
       return 'a temporary table'
     this.mayHoldLocks &&= this.kv.locks().some(({ pid }) => pid === this.pid)
-    return this.mayHoldLocks ? 'an advisory lock' : undefined
+    if (this.mayHoldLocks) return 'an advisory lock'
+    // Last: a live query may take a session that has nothing else.
+    return this.settings.hasOwnValues ? 'changed settings' : undefined
   }
 
   offer(connection: Lendable): number {

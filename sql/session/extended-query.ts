@@ -2,9 +2,11 @@
  * The extended protocol: Parse keeps a statement under a name, Bind makes a portal of it and its parameters, Describe tells
  * its rows, Execute runs it (whole, or a number of rows at a time), Sync ends the implicit transaction.
  */
+
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bindProcedureCall } from '../binder/binder.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
@@ -115,7 +117,7 @@ export class ExtendedQuery implements NamedQueries {
     const { locks } = prepared.planned
     if (!locks.some(({ target }) => kv.excludesReader(target, pid))) return prepared
     // Partitions may still be pruned by the parameters.
-    const named = new Set(Array.from(prepared.relationsUsed, (oid) => `relation ${oid}`))
+    const named = new Set(Array.from(prepared.relationsUsed, (oid) => relationLock(this.#session, oid)))
     const needed = locks.filter(({ target }) => named.has(target))
     if (!needed.some(({ target }) => kv.excludesReader(target, pid))) return prepared
     const txn = transaction.beforeWaiting()

@@ -6,8 +6,10 @@
  *
  * What may put rows into any partition keeps them all: an INSERT, and an UPDATE that may change the key.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { membersOf, partitionsBelow } from '../catalog/partitions/partitions.ts'
 import { survivors } from '../catalog/partitions/prune.ts'
 import { presentValue } from '../executor/expression/evaluate.ts'
@@ -27,7 +29,7 @@ export function partitionLocks(
 ): LocksFor | undefined {
   const spared = new Map<string, Oid>()
   for (const oid of [...reads, ...writes])
-    if (!named.has(oid) && catalog.relation(oid)?.bound !== undefined) spared.set(`relation ${oid}`, oid)
+    if (!named.has(oid) && catalog.relation(oid)?.bound !== undefined) spared.set(relationLock(catalog, oid), oid)
   if (spared.size === 0) return undefined
   const { reached, prunings } = reachOf(catalog, plan)
   for (const [target, oid] of spared)

@@ -2,9 +2,11 @@
  * PREPARE TRANSACTION, COMMIT PREPARED and ROLLBACK PREPARED: transactions that have left their session and wait for word from
  * whoever coordinates several databases. The store keeps them over a start (storage/kv/prepared.ts); here is who may end them.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv, Txn } from '../../storage/kv/kv.ts'
 import type { Catalog } from '../catalog/catalog.ts'
+import { lockedRelation, relationLock } from '../catalog/lock-names.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
 import { clockMicros } from './call-context.ts'
@@ -54,12 +56,15 @@ export class PreparedTransactions {
   /** Takes up those of before the start, where there are writes. */
   constructor(kv: Kv, isReplica: boolean) {
     this.#copy = isReplica ? kv : undefined
-    for (const { name, about, txn } of isReplica ? [] : kv.prepared())
-      this.#byName.set(shownName(name), {
-        ...(JSON.parse(about) as About),
-        txn,
-        isEnding: false,
-      })
+    for (const { name, about, txn, objects } of isReplica ? [] : kv.prepared()) {
+      const prepared = { ...(JSON.parse(about) as About), txn, isEnding: false }
+      this.#byName.set(shownName(name), prepared)
+      for (const [target, mode] of objects) {
+        const locked = lockedRelation(target)
+        if (locked !== undefined && locked.database === undefined)
+          void txn.lockTarget(relationLock({ databaseOid: prepared.database }, locked.relation), mode, 'nowait')
+      }
+    }
   }
 
   countOf(database: Oid): number {
@@ -137,10 +142,10 @@ export class PreparedTransactions {
 
 /** What only its session could end. */
 function refusalOf({ kv, pid, catalog, transaction }: Preparing): string | undefined {
-  const isTemporary = ({ pid: holder, target }: { readonly pid: number; readonly target: string }): boolean =>
-    holder === pid &&
-    target.startsWith('relation ') &&
-    catalog.relation(Number(target.slice('relation '.length)) as Oid)?.session !== undefined
+  const isTemporary = ({ pid: holder, target }: { readonly pid: number; readonly target: string }): boolean => {
+    const locked = holder === pid ? lockedRelation(target) : undefined
+    return locked !== undefined && catalog.relation(locked.relation)?.session !== undefined
+  }
   if (kv.locks().some(isTemporary)) return 'operated on temporary objects'
   if (transaction.hasCatalogChanges) return 'changed the catalog'
   return transaction.marked.map((each) => each.keepsHere?.()).find((what) => what !== undefined)

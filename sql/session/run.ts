@@ -10,6 +10,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { refuseRestricted } from '../catalog/privileges/privileges.ts'
 import { hasEffects, modifies } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
@@ -218,7 +219,8 @@ export class Runner implements Runs {
       retry!.calls!.failure = undefined
       throw failure.error
     }
-    if (this.#lastLocked?.relation !== relation) this.#lastLocked = { relation, target: `relation ${relation}` }
+    if (this.#lastLocked?.relation !== relation)
+      this.#lastLocked = { relation, target: relationLock(this.#session, relation) }
     const granted = transaction.ensure().lockTarget(this.#lastLocked.target, mode, 'wait')
     if (!(granted instanceof Promise)) return
     const ready = granted.then(() => transaction.refreshCatalog())

@@ -11,6 +11,7 @@ import { type BindContext, bind, isQuery, outputColumns, type Reader, secured } 
 import type { BodyBinder } from '../binder/rewrite/written-out.ts'
 import type { BodyReader } from '../binder/routine-body.ts'
 import type { Catalog, FunctionRow, TypeRow } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
 import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
@@ -543,7 +544,7 @@ function viewLocks(catalog: Catalog, { relationsUsed, accesses, viewAccesses }: 
       accesses.get(oid),
       ...viewAccesses.map((each) => (each.relation === oid ? each.letters : '')),
     ].join('')
-    locks.push({ target: `relation ${oid}`, mode: /[awd]/.test(letters) ? 'row-exclusive' : 'access-share' })
+    locks.push({ target: relationLock(catalog, oid), mode: /[awd]/.test(letters) ? 'row-exclusive' : 'access-share' })
   }
   return locks
 }
@@ -557,7 +558,7 @@ function unreadLocks(
   const locks: TableLock[] = []
   for (const oid of readByCalls === undefined ? relationsUsed : new Set([...relationsUsed, ...readByCalls])) {
     if (oid < FIRST_USER_OID || reads.includes(oid) || writes.includes(oid)) continue
-    if (catalog.relation(oid)?.kind !== 'v') locks.push({ target: `relation ${oid}`, mode: 'access-share' })
+    if (catalog.relation(oid)?.kind !== 'v') locks.push({ target: relationLock(catalog, oid), mode: 'access-share' })
   }
   return locks
 }

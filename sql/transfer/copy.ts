@@ -4,6 +4,7 @@
  *   TO     query → rows → copy-format → CopyData messages, or a file
  *   FROM   chunks → copy-format → values → batches → a bulk inserter, which checks all that INSERT does
  */
+
 import { createReadStream, createWriteStream, statSync } from 'node:fs'
 import { isAbsolute } from 'node:path'
 import { Readable } from 'node:stream'
@@ -19,6 +20,7 @@ import {
 } from '../binder/binder.ts'
 import { hasInstead } from '../binder/rewrite/updatable.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
+import { relationLock } from '../catalog/lock-names.ts'
 import { membersOf } from '../catalog/partitions/partitions.ts'
 import { columnAllows, memberships, securable } from '../catalog/privileges/privileges.ts'
 import { compileEnv } from '../executor/executor.ts'
@@ -402,7 +404,7 @@ async function copyFrom(
   const { version } = b.catalog
   const partitions = table.partitioning === undefined ? [] : membersOf(b.catalog, table).map((member) => member.table)
   for (const { oid } of [table, ...partitions]) {
-    const locked = txn.lockTarget(`relation ${oid}`, 'row-exclusive', 'wait')
+    const locked = txn.lockTarget(relationLock(session, oid), 'row-exclusive', 'wait')
     if (locked instanceof Promise) await session.waits.interruptible(locked, 'Lock')
   }
   // Who held the lock may have emptied the table, or changed it.

@@ -80,7 +80,7 @@ export interface SpanOptions {
 
 export type Isolation = 'read-committed' | 'repeatable-read' | 'serializable'
 
-/** What a lock on something other than a row is about: a table or other object by oid, or an advisory key. Printed form: 'relation 16384', 'advisory 1:2'. */
+/** What a lock on something other than a row is about: a table or other object by oid, or an advisory key. Printed form: 'relation 16384 5', 'advisory 1:2'. */
 export type LockTarget = string
 
 export interface BeginOptions {

@@ -32,7 +32,7 @@ interface Head extends HeldLocks {
   readonly about: string
 }
 
-export interface PreparedTxn {
+export interface PreparedTxn extends Pick<HeldLocks, 'objects'> {
   readonly name: string
   readonly about: string
   readonly txn: Txn
@@ -93,7 +93,7 @@ export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
     txn.beginStatement()
     for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
     for (const [key, strength] of rows) take(holdRow(txn, key, strength))
-    found.set(name, { name, about, txn, locked: new Set(rows.map(([key]) => key)) })
+    found.set(name, { name, about, txn, objects, locked: new Set(rows.map(([key]) => key)) })
   }
   eachPart(kv, (name, key, part) => {
     const { txn, locked } = found.get(name)!

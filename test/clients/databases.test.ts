@@ -55,3 +55,19 @@ test('logins and a DROP wait for a rename', async () => {
   expect(await waiting).toMatchObject([{ reason: { code: '3D000' } }, { reason: { code: '3D000' } }])
   await open('later')
 })
+
+test('a copy shares no locks with its template', async () => {
+  await ask(server, 'create database model')
+  const maker = await open('model')
+  await maker.query('create table t (n int)')
+  await maker.end()
+  await ask(server, 'create database twin template model')
+  const change = "begin; set lock_timeout = '5s'; create index on t (n); grant select on t to public; truncate t"
+  for (const database of ['model', 'twin']) await (await open(database)).query(change)
+  expect(
+    await ask(
+      server,
+      "select count(distinct database)::int from pg_locks where locktype = 'relation' and mode = 'AccessExclusiveLock'",
+    ),
+  ).toEqual([[2]])
+})

@@ -68,3 +68,69 @@ test('a new partition checks what is being attached deep in the default one', as
   const attach = 'ALTER TABLE e ATTACH PARTITION l FOR VALUES IN (1)'
   expect(await behind(attach, 'CREATE TABLE k PARTITION OF p FOR VALUES IN (2)')).toContain('23514')
 })
+
+const TYPE = 'CREATE TYPE c AS (a int, b int)'
+const STORED = 'CREATE TABLE t (x c); INSERT INTO t VALUES (ROW(1, 2))'
+
+test.each([
+  [TYPE, STORED, 'ALTER TYPE c ALTER ATTRIBUTE a TYPE text', '0A000'],
+  ['CREATE TABLE c (a int, b int)', STORED, 'ALTER TABLE c ALTER a TYPE text', '0A000'],
+  ['CREATE TABLE a (); CREATE TABLE b ()', 'ALTER TABLE a ADD x b', 'ALTER TABLE b ADD x a', '42P16'],
+  ['CREATE DOMAIN d int; CREATE TYPE c AS (a d, b d)', STORED, 'ALTER DOMAIN d ADD CHECK (VALUE < 0)', '0A000'],
+])('after %s, behind %s: %s is refused', async (setup, holding, waiting, code) => {
+  await db.ask(setup)
+  expect(await behind(holding, waiting)).toContain(code)
+})
+
+const withDefault = (n: number) => `CREATE OR REPLACE FUNCTION f(a int DEFAULT ${n}) RETURNS int RETURN a`
+const EITHER_ORDER = [
+  [
+    'CREATE VIEW a AS SELECT 1 i; CREATE VIEW b AS TABLE a',
+    'CREATE VIEW v AS TABLE b',
+    'CREATE OR REPLACE VIEW a AS SELECT 22 i',
+    'TABLE v',
+    '22',
+  ],
+  [withDefault(1), 'CREATE VIEW v AS SELECT f()', withDefault(22), 'TABLE v', '22'],
+  [
+    `${TYPE}; ${STORED}`,
+    'CREATE UNIQUE INDEX ON t (x)',
+    'ALTER TYPE c DROP ATTRIBUTE a',
+    'INSERT INTO t VALUES (ROW(2))',
+    '23505',
+  ],
+  [
+    `CREATE TABLE r (i int PRIMARY KEY); CREATE TABLE f (i int CONSTRAINT k REFERENCES r DEFERRABLE) PARTITION BY LIST (i);
+     CREATE TABLE m PARTITION OF f DEFAULT PARTITION BY LIST (i)`,
+    'CREATE TABLE n PARTITION OF m DEFAULT',
+    'ALTER TABLE f ALTER CONSTRAINT k NOT DEFERRABLE',
+    'SELECT FROM pg_constraint WHERE condeferrable',
+    'SELECT 0',
+  ],
+] as const
+
+test.each(
+  EITHER_ORDER.flatMap(([setup, a, b, question, answer]) => [
+    [a, b, setup, question, answer],
+    [b, a, setup, question, answer],
+  ]),
+)('%s and %s both hold', async (holding, waiting, setup, question, answer) => {
+  await db.ask(setup)
+  expect(await behind(holding, waiting)).not.toContain('ERROR')
+  expect(await db.ask(question)).toContain(answer)
+})
+
+test('DROP OWNED spares a table that has got another owner', async () => {
+  await db.ask('CREATE ROLE o; CREATE TABLE t (); CREATE TABLE u (); ALTER TABLE t OWNER TO o; GRANT SELECT ON u TO o')
+  await behind('ALTER TABLE t OWNER TO postgres', 'DROP OWNED BY o')
+  expect(await db.ask('TABLE t')).toBe('SELECT 0')
+})
+
+test.each([
+  ["SELECT nextval('s') FROM pg_advisory_xact_lock(1)", 'ALTER SEQUENCE s RESTART 22'],
+  ['SELECT f()', 'TRUNCATE t; INSERT INTO t VALUES (22)'],
+])('after DDL of its own, %s still sees %s', async (waiting, change) => {
+  await db.ask(`CREATE SEQUENCE s; CREATE TABLE t AS SELECT 1 n; CREATE FUNCTION f() RETURNS int LANGUAGE plpgsql
+    AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN (TABLE t); END'`)
+  expect(await behind('SELECT pg_advisory_xact_lock(1)', `CREATE TEMP TABLE z (); ${waiting}`, change)).toContain('22')
+})

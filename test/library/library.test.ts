@@ -669,3 +669,11 @@ test('a relative path means the same folder after the program has changed its di
   process.chdir(other)
   expect(await guest.query('TABLE t')).toEqual([])
 })
+
+test('a live query leaves the program its locks, also beside a setting', async () => {
+  const db = await Database.open(Config.default().path(':memory:'))
+  onTestFinished(() => db.close())
+  await db.execute("SET work_mem = '8MB'; SELECT pg_advisory_lock(7)")
+  for await (const _ of db.live('SELECT 1')) break
+  expect(await db.query('SELECT pg_advisory_unlock(7) AS held')).toEqual([{ held: true }])
+})

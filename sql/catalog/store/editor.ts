@@ -152,7 +152,7 @@ export class Editor extends CatalogView implements CatalogEditor {
       this.put('relation', withIndexes(this.relation(table)!, [index]))
       return
     }
-    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${table}`, 'row-exclusive', policy))
+    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${table} ${this.databaseOid}`, 'row-exclusive', policy))
     const change: Change = {
       kind: 'relation',
       oid: table,
@@ -172,7 +172,7 @@ export class Editor extends CatalogView implements CatalogEditor {
       return
     }
     const lock = (policy: WaitPolicy) => this.#txn.lockTarget(`role ${oid} ${part}`, 'exclusive', policy)
-    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'row-exclusive', policy))
+    this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid} 0`, 'row-exclusive', policy))
     this.#granted(lock)
     this.#requireAsSeen('role', oid, true, lock)
     const change: Change = { kind: 'role', oid, row: undefined, shared: true, old: undefined, amend }
@@ -253,7 +253,7 @@ export class Editor extends CatalogView implements CatalogEditor {
     const lock = (policy: WaitPolicy) => this.#txn.lock(key, row === undefined ? 'update' : 'no-key-update', policy)
     // Who is adding an index or amending a role ends first: its commit must not wait for this transaction.
     if ((kind === 'relation' || kind === 'role') && this.#objects(shared, this.#committed).get(kind, oid) !== undefined)
-      this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid}`, 'share', policy))
+      this.#granted((policy) => this.#txn.lockTarget(`descriptor ${oid} ${database}`, 'share', policy))
     this.#granted(lock)
     if (row !== undefined) this.#granted((policy) => this.lockName(kind, row, policy))
     if (row !== undefined) this.#claimIdentity(kind, row, shared)

@@ -5,11 +5,14 @@
  *     CREATE first    DROP waits, then finds the dependent
  *     DROP first      CREATE waits, then finds the object gone
  */
+
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode, WaitPolicy } from '../../../storage/kv/kv.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Descriptor, DescriptorKind } from '../../catalog/catalog.ts'
 import { CLASS, KIND_OF } from '../../catalog/classes.ts'
 import { membersOf } from '../../catalog/extensions/extension-home.ts'
+import { relationLock } from '../../catalog/lock-names.ts'
 import { Busy } from '../../catalog/store/editor.ts'
 import type { CatalogView } from '../../catalog/store/view.ts'
 import {
@@ -19,9 +22,10 @@ import {
   needsOf,
   type ObjectAddress,
 } from '../../catalog/system-tables/virtual-depend.ts'
+import { nodesOf } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
-import { typesIn } from '../types/kept-values.ts'
+import { typesAndDomainsIn, typesIn } from '../types/kept-values.ts'
 import { exact, whole } from './dependency-graph.ts'
 
 export const committedCatalog = ({ session }: Ddl): CatalogView => session.server.catalogs.catalog(session.databaseOid)
@@ -40,10 +44,35 @@ export async function lockDependencies(ddl: Ddl, mark: number, before: CatalogVi
     const kind = KIND_OF.get(address.classOid)!
     if (descriptorAt(committedCatalog(ddl), address) === undefined)
       throw sqlError('42704', `referenced ${WORDS[kind] ?? kind} was concurrently dropped`)
-    if (kind !== 'type') continue
-    await holdShapes(ddl, address, before)
-    for (let row = before.typeRow(address.object); row !== undefined; row = before.typeRow(row.baseType || row.element))
-      if (row.kind === 'd') await holdAsSeen(ddl, { ...address, object: row.oid }, 'access-share', before)
+    if (kind === 'type') await holdShapes(ddl, address.object, before)
+    for (const object of copiedWith(before, address))
+      await holdAsSeen(ddl, { ...address, object }, 'access-share', before, copiedPart)
+  }
+  for (const type of newlyIndexed(ddl, mark)) await holdShapes(ddl, type, before)
+}
+
+/** Objects of its class whose definitions its dependents carry along or obey. Whoever changes one looks for committed ones only. */
+function copiedWith(catalog: CatalogView, { classOid, object }: ObjectAddress): Iterable<Oid> {
+  if (classOid === CLASS.type)
+    return typesAndDomainsIn(catalog, object).flatMap(({ kind, oid }) => (kind === 'd' ? oid : []))
+  if (classOid === CLASS.function) return catalog.own('function', object)?.argDefaults ? [object] : []
+  const isView = (each: Omit<ObjectAddress, 'sub'>): boolean =>
+    each.classOid === CLASS.relation && catalog.own('relation', each.object)?.kind === 'v'
+  const views = new Set(isView({ classOid, object }) ? [object] : [])
+  for (const view of views)
+    for (const { to } of needsOf(catalog, 'relation', catalog.relation(view)!)) if (isView(to)) views.add(to.object)
+  return views
+}
+
+/** A GRANT is no reason to build a materialized view again. */
+const copiedPart = (row: Descriptor): unknown => ('view' in row ? row.view : 'defaults' in row ? row.defaults : row)
+
+/** An index depends on its columns alone, but its entries on the shapes of their types. */
+function* newlyIndexed({ editor }: Ddl, mark: number): Iterable<Oid> {
+  for (const { kind, oid, old } of editor.changes.slice(mark)) {
+    const index = kind === 'relation' && old === undefined ? editor.relation(oid)?.index : undefined
+    if (index !== undefined)
+      for (const part of [...index.keys, ...nodesOf([index.keys, index.predicate])]) if ('type' in part) yield part.type
   }
 }
 
@@ -53,23 +82,25 @@ export async function holdAsSeen(
   address: ObjectAddress,
   mode: TableLockMode = 'access-share',
   before = committedCatalog(ddl),
+  partOf = (row: Descriptor): unknown => row,
 ): Promise<void> {
   const seen = descriptorAt(before, address)
   if (seen === undefined) return
   const lock = lockOf(ddl, address, mode)
   await waitFor(ddl, lock)
-  if (descriptorAt(committedCatalog(ddl), address) !== seen)
+  const now = descriptorAt(committedCatalog(ddl), address)
+  if (now === undefined || partOf(now) !== partOf(seen))
     throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
 }
 
-/** The composite types in a type keep the attributes that the statement has seen (types/row-shapes.ts). Throws Busy. */
-async function holdShapes(ddl: Ddl, address: ObjectAddress, before: CatalogView): Promise<void> {
-  for (const { oid, relation } of typesIn(before, address.object)) {
+/** The row types in a type keep the attributes that the statement has seen (types/row-shapes.ts). Throws Busy. */
+async function holdShapes(ddl: Ddl, type: Oid, before: CatalogView): Promise<void> {
+  for (const { relation } of typesIn(before, type)) {
     const seen = before.relation(relation)
-    if (seen?.kind !== 'c') continue
-    const lock = lockOf(ddl, { ...address, object: oid }, 'access-share')
+    if (seen === undefined) continue
+    const lock = lockOf(ddl, { classOid: CLASS.relation, object: relation, sub: 0 }, 'access-share')
     await waitFor(ddl, lock)
-    if (committedCatalog(ddl).relation(relation) !== seen)
+    if (committedCatalog(ddl).relation(relation)?.columns !== seen.columns)
       throw new Busy('40001', 'could not serialize access due to concurrent update', lock)
   }
 }
@@ -135,7 +166,9 @@ function descriptorAt(catalog: CatalogView, { classOid, object }: ObjectAddress)
 
 export function lockOf({ session }: Ddl, { classOid, object }: ObjectAddress, mode: TableLockMode) {
   const target =
-    classOid === CLASS.relation ? `relation ${object}` : `object ${session.databaseOid}:${classOid}:${object}:0`
+    classOid === CLASS.relation
+      ? relationLock(session, object)
+      : `object ${session.databaseOid}:${classOid}:${object}:0`
   return (policy: WaitPolicy) => session.transaction.ensure().lockTarget(target, mode, policy)
 }
 

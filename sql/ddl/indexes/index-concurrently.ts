@@ -12,10 +12,12 @@
  *
  * An error after 1 leaves an index that is not valid: it costs writers and helps nobody until DROP INDEX or REINDEX.
  */
+
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import type { LockRow, Txn } from '../../../storage/kv/kv.ts'
 import { holdsTerms } from '../../access/methods/methods.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { relationLock } from '../../catalog/lock-names.ts'
 import { Busy } from '../../catalog/store/editor.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { addMissing, catchUp, clearEntries } from '../../executor/modify/index-catch-up.ts'
@@ -34,7 +36,7 @@ const LOOK_MS = 5
 
 /** Keeps other statements that change the table away, until `work` is done, whatever transactions it has. */
 export async function holdingTable<T>(session: Backend, table: Oid, work: () => Promise<T>): Promise<T> {
-  const target = `relation ${table}`
+  const target = relationLock(session, table)
   const mode = 'share-update-exclusive'
   const granted = session.kv.lockSession(session.pid, target, mode, 'wait', session.settings.number('lock_timeout'))
   if (granted instanceof Promise) await session.waits.interruptible(granted, 'Lock')
@@ -232,12 +234,12 @@ const reading: Concern = (other, txn) => {
 
 /** A transaction that has used the table: it may do so again by what it knows of it. */
 const using =
-  (table: Oid): Concern =>
+  (session: Backend, table: Oid): Concern =>
   (other) =>
-    other.kv.holdersOf(`relation ${table}`).includes(other.pid) ? () => true : undefined
+    other.kv.holdersOf(relationLock(session, table)).includes(other.pid) ? () => true : undefined
 
 export async function untilUnused(session: Backend, table: Oid): Promise<void> {
-  await until(session, using(table), () => usersOf(session, table))
+  await until(session, using(session, table), () => usersOf(session, table))
   await untilPreparedEnd(session, table, usersOf)
 }
 
@@ -252,7 +254,7 @@ const PREPARED = 0
 
 /** A transaction that is prepared, also while it was waited for, has left its session but not ended. */
 async function untilPreparedEnd(session: Backend, table: Oid, among: typeof usersOf): Promise<void> {
-  if (!session.kv.holdersOf(`relation ${table}`).includes(PREPARED)) return
+  if (!session.kv.holdersOf(relationLock(session, table)).includes(PREPARED)) return
   const prepared = () => among(session, table).flatMap(({ pid, txn }) => (pid === PREPARED ? [txn] : []))
   const awaited = new Set(prepared())
   const deadline = lockDeadline(session)
@@ -262,8 +264,10 @@ async function untilPreparedEnd(session: Backend, table: Oid, among: typeof user
   }
 }
 
-const usersOf = ({ kv }: Backend, table: Oid): LockRow[] =>
-  kv.locks().filter(({ target, granted }) => granted && target === `relation ${table}`)
+function usersOf(session: Backend, table: Oid): LockRow[] {
+  const name = relationLock(session, table)
+  return session.kv.locks().filter(({ target, granted }) => granted && target === name)
+}
 
 const writersOf = (session: Backend, table: Oid): LockRow[] =>
   usersOf(session, table).filter(({ mode }) => mode === 'row-exclusive')
@@ -274,9 +278,9 @@ export const untilUnseen = (session: Backend): Promise<void> => until(session, r
 /** Until nobody is left who knows the table's indexes as they were. */
 export async function untilLetGo(session: Backend, table: Oid): Promise<void> {
   await untilWritten(session, table)
-  await until(session, using(table), () => usersOf(session, table))
+  await until(session, using(session, table), () => usersOf(session, table))
   // And those who began to while these were waited for.
-  await until(session, using(table), () => usersOf(session, table))
+  await until(session, using(session, table), () => usersOf(session, table))
   await until(session, reading)
 }
 

@@ -118,7 +118,7 @@ export function registerIndexes(): void {
  * the catalog. Before that lock is taken, so that whoever waits here holds nothing.
  */
 async function inTurn(ddl: Ddl, table: Oid | undefined): Promise<void> {
-  if (table !== undefined) await lockObject(ddl, `indexes of ${table}`, 'exclusive')
+  if (table !== undefined) await lockObject(ddl, `indexes of ${table} ${ddl.session.databaseOid}`, 'exclusive')
 }
 
 async function openInTurn(ddl: Ddl, name: RangeVar, concurrently: boolean, allowed: Allowed): Promise<RelationRow> {

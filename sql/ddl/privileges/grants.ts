@@ -45,8 +45,10 @@ export function registerGrants(): void {
 
 /** Whoever changes privileges of the same things is waited for. */
 async function lockTargets(ddl: Ddl, node: GrantStmt): Promise<void> {
+  const isShared = ['OBJECT_DATABASE', 'OBJECT_TABLESPACE', 'OBJECT_PARAMETER_ACL'].includes(node.objtype!)
+  const database = isShared ? 0 : ddl.session.databaseOid
   const names = targetsOf(ddl, node).map(
-    (target) => `privileges ${target.kind} ${target.kind === 'parameter' ? target.name : target.oid}`,
+    (target) => `privileges ${database} ${target.kind} ${target.kind === 'parameter' ? target.name : target.oid}`,
   )
   for (const name of [...new Set(names)].sort()) await lockObject(ddl, name, 'exclusive')
   if (node.objtype === 'OBJECT_LARGEOBJECT')

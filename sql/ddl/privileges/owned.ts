@@ -31,6 +31,11 @@ export function registerOwned(): void {
     const targets: ObjectAddress[] = []
     for (const role of roles) {
       requireUnpinned(ddl, role, 'drop objects owned by')
+      // Before anything is written: after a wait they may be another's.
+      for (const { classOid, object } of ownedBy(ddl, role))
+        if (classOid === CLASS.relation) await lockFromAbove(ddl, object)
+    }
+    for (const role of roles) {
       revokeAll(ddl, role)
       await dropLargeObjects(ddl, role)
       targets.push(...(await leavePolicies(ddl, role)), ...ownedBy(ddl, role))
@@ -50,6 +55,13 @@ export function registerOwned(): void {
     }
     return 'REASSIGN OWNED'
   })
+}
+
+/** Readers lock a partitioned table before its partitions. */
+async function lockFromAbove(ddl: Ddl, relation: Oid): Promise<void> {
+  const row = ddl.editor.relation(relation)
+  if (row?.bound !== undefined) await lockFromAbove(ddl, row.parents![0]!)
+  await lockRelation(ddl, relation, 'access-exclusive')
 }
 
 function requirePrivileges(ddl: Ddl, role: Oid, what: string): void {

@@ -2,11 +2,17 @@
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression } from '../../plan/walk.ts'
-import type { Ddl } from '../context.ts'
+import { CLASS, type Ddl } from '../context.ts'
+import { lockToDrop } from '../drop/dependency-locks.ts'
 import { remakeAll } from '../types/kept-values.ts'
 
-export function followDefaults(ddl: Ddl, before: FunctionRow, { oid, argTypes, defaults = [] }: FunctionRow): void {
+export async function followDefaults(
+  ddl: Ddl,
+  before: FunctionRow,
+  { oid, argTypes, defaults = [] }: FunctionRow,
+): Promise<void> {
   if (before.argDefaults === 0 || sameExpression(before.defaults, defaults)) return
+  await lockToDrop(ddl, [{ classOid: CLASS.function, object: oid, sub: 0 }])
   const first = argTypes.length - defaults.length
   remakeAll({
     ddl,

@@ -148,7 +148,7 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
   }
   if (fields.rows !== undefined && !row.returnsSet)
     throw sqlError('22023', 'ROWS is not applicable when function does not return a set')
-  if (existing !== undefined) followDefaults(ddl, existing, row)
+  if (existing !== undefined) await followDefaults(ddl, existing, row)
   if (native !== undefined) {
     editor.put('function', row)
     return tag

@@ -17,6 +17,7 @@ import {
   defineDdl,
   itemsOf,
   KIND_WORDS,
+  lockPartitions,
   lockRelation,
   notice,
   openRelation,
@@ -395,6 +396,7 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
           `constraint "${constraint.name}" of relation "${table.name}" is not a foreign key constraint`,
         )
       forbidDerived(ddl, table, constraint)
+      await lockPartitions(ddl, table.oid, 'access-exclusive')
       changeDeferral(ddl, table.oid, constraint.oid, {
         deferrable: body.deferrable === true || body.initdeferred === true,
         initiallyDeferred: body.initdeferred === true,

@@ -1,8 +1,10 @@
 /** LOCK TABLE: the tables that are named, those that inherit from them unless ONLY is said, and what views read. */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { relationOf, viewRole } from '../../binder/rewrite/view-options.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { relationLock } from '../../catalog/lock-names.ts'
 import { namespaceNamed } from '../../catalog/names.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
 import type { Backend } from '../../session/backend.ts'
@@ -51,7 +53,9 @@ function requireMayLock({ session: { catalog }, mode }: Request, table: Relation
 async function lock(request: Request, table: RelationRow, only: boolean): Promise<void> {
   const { session, mode, waits } = request
   // 'skip' answers false where 'nowait' would throw the words for a row.
-  const granted = session.transaction.ensure().lockTarget(`relation ${table.oid}`, mode, waits ? 'wait' : 'skip')
+  const granted = session.transaction
+    .ensure()
+    .lockTarget(relationLock(session, table.oid), mode, waits ? 'wait' : 'skip')
   if (granted === false) throw sqlError('55P03', `could not obtain lock on relation "${table.name}"`)
   if (granted instanceof Promise) await session.waits.interruptible(granted, 'Lock')
   if (!only) for (const child of session.catalog.children(table.oid)) await lock(request, child, false)

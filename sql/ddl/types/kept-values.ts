@@ -26,13 +26,29 @@ export interface Remaking {
 }
 
 /** Users' types that a value of this one is made of, itself among them. */
-export function typesIn(catalog: Catalog, type: Oid): TypeRow[] {
-  const row = type < FIRST_USER_OID ? undefined : catalog.typeRow(catalog.baseType(type))
-  if (row === undefined) return []
-  const fields = row.kind === 'c' ? (catalog.relation(row.relation)?.columns ?? []) : []
-  const parts = [row.element, row.range?.subtype, row.rangeType, ...fields.map((each) => each.type)]
-  return [row, ...parts.flatMap((part) => (part === undefined ? [] : typesIn(catalog, part)))]
+export function typesAndDomainsIn(catalog: Catalog, type: Oid): TypeRow[] {
+  if (type < FIRST_USER_OID) return []
+  const rows: TypeRow[] = []
+  const types = new Set([type])
+  for (const each of types) {
+    const row = catalog.typeRow(each)
+    if (row === undefined) continue
+    rows.push(row)
+    const fields = row.kind === 'c' ? (catalog.relation(row.relation)?.columns ?? []) : []
+    for (const part of [
+      row.baseType,
+      row.element,
+      row.range?.subtype,
+      row.rangeType,
+      ...fields.map((field) => field.type),
+    ])
+      if (part !== undefined && part >= FIRST_USER_OID) types.add(part)
+  }
+  return rows
 }
+
+export const typesIn = (catalog: Catalog, type: Oid): TypeRow[] =>
+  typesAndDomainsIn(catalog, type).filter(({ kind }) => kind !== 'd')
 
 export const HOLDERS = ['relation', 'type', 'function', 'publication'] as const
 

@@ -14,9 +14,8 @@ import type { ColumnInfo, Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { recordOf } from '../../types/record/composite.ts'
 import type { RecordValue } from '../../types/value.ts'
-import { CLASS, current, type Ddl } from '../context.ts'
+import { current, type Ddl } from '../context.ts'
 import { dependencyGraph } from '../drop/dependency-graph.ts'
-import { hasOwnLock, lockToDrop } from '../drop/dependency-locks.ts'
 import { type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
 import { refillStale, spelledBy } from './stale-indexes.ts'
 
@@ -26,17 +25,9 @@ interface Reshaping {
   readonly after: readonly ColumnRow[]
 }
 
-/** For the changes since the mark. */
+/** For the changes since the mark. The relations' locks keep out new users of their types (drop/dependency-locks.ts). */
 export async function followRowShapes(ddl: Ddl, mark: number): Promise<void> {
-  const { editor } = ddl
   const shapes = reshapedSince(ddl, mark)
-  const types = [...shapes.keys()].map((object) => ({ classOid: CLASS.type, object, sub: 0 }))
-  // Others' definitions that use a composite type end first, or come afterwards.
-  const isComposite = (type: Oid): boolean => current(ddl, editor.typeRow(type)!.relation).kind === 'c'
-  await lockToDrop(
-    ddl,
-    types.filter((each) => isComposite(each.object) && hasOwnLock(ddl, each)),
-  )
   if (shapes.size === 0 || !isAnyUsed(ddl, shapes)) return
   remakeAll(remakingFor(ddl, shapes))
   const renumbered = [...shapes].flatMap(([type, shape]) => (isAlike(shape, 'number') ? [] : type))

@@ -10,6 +10,7 @@ import { equalPrefixes, pointWriter, rowSpan } from '../../access/keys.ts'
 import { type RowReader, rowReader } from '../../access/row.ts'
 import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
+import { relationLock } from '../../catalog/lock-names.ts'
 import { membersOf, partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -234,7 +235,7 @@ function* afterLocking(
   for (const { oid } of tables) {
     const name = `${mode} ${oid}`
     if (locked.names.has(name)) continue
-    const granted = x.txn.lockTarget(`relation ${oid}`, mode, 'wait')
+    const granted = x.txn.lockTarget(relationLock(x.catalog, oid), mode, 'wait')
     if (granted instanceof Promise) yield new Pause(granted)
     locked.names.add(name)
     locked.catalog = (x.context as CatalogCallContext).newestCatalog()

@@ -2,8 +2,10 @@
  * Where a row that is put into a partitioned table goes: down the tree by its key's values, to a table that holds rows.
  * Columns are found by name on the way, since a partition may have them at other places.
  */
+
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import { relationLock } from '../../catalog/lock-names.ts'
 import { SYSTEM_PATH } from '../../catalog/names.ts'
 import { partitionHash } from '../../catalog/partitions/partition-hash.ts'
 import { columnsIn, partitionsOf } from '../../catalog/partitions/partitions.ts'
@@ -58,7 +60,7 @@ export class Router {
 
   /** The statement has locked those that it began with. Its catalog may have gained one since, if its transaction has run DDL. */
   #lock(step: Step): void {
-    if (this.#x.txn.lockTarget(`relation ${step.table.oid}`, 'row-exclusive', 'skip') === false)
+    if (this.#x.txn.lockTarget(relationLock(this.#x.catalog, step.table.oid), 'row-exclusive', 'skip') === false)
       throw sqlError('55P03', `could not obtain lock on relation "${step.table.name}"`)
     step.isLocked = true
   }

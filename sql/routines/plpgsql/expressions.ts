@@ -39,7 +39,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { answered } from '../call.ts'
 import { type Generation, generationOf } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { type Planned, queryRows } from './queries.ts'
+import { type Planned, queryRows, renew } from './queries.ts'
 import { isAsBefore, type Scope, type Watched } from './scope.ts'
 import { contextIn, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
@@ -140,6 +140,7 @@ function evaluator(
   let quickIn: Generation | undefined
   return (frame) => {
     if (quickIn === frame.generation) return quick!(frame.values)
+    if (ready === undefined || ready.planned !== undefined) renew(frame)
     if (
       ready === undefined ||
       ready.generation !== frame.generation ||

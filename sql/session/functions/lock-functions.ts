@@ -4,7 +4,9 @@
  *     pg_advisory_lock(bigint)       target 'advisory DATABASE:HIGH:LOW:1'        held by the session until it unlocks
  *     pg_advisory_xact_lock(a, b)    target 'advisory DATABASE:A:B:2'             held by the transaction
  */
+
 import { type LockRow, modeTitle, type TableLockMode } from '../../../storage/kv/kv.ts'
+import { lockedRelation } from '../../catalog/lock-names.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { ArrayValue, type Int64, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
@@ -160,7 +162,7 @@ export function awaitedLockType({ kv, pid, awaitedEnd }: Backend): string {
 
 function tagOf(target: string, database: number | null): Tag {
   const [kind, rest = ''] = target.split(' ', 2) as [string, string?]
-  if (kind === 'relation') return { type: kind, database, relation: Number(rest) }
+  if (kind === 'relation') return { type: kind, database, ...lockedRelation(target) }
   if (kind !== 'advisory' && kind !== 'object') return { type: OBJECT_KINDS.has(kind) ? 'object' : 'tuple', database }
   const [of, classOid, objectOid, fields] = rest.split(':').map(Number) as [number, number, number, number]
   return { type: kind, database: of, object: [classOid, objectOid, fields] }

@@ -53,6 +53,8 @@ function lookUp(session: Backend, relation: number, rights: string): RelationRow
 
 /** The same, locked: the evaluation begins anew when it has waited for that. */
 function used(session: Backend, relation: number, rights: string): RelationRow {
+  // Another session may have given it new storage since this statement began.
+  session.transaction.refreshCatalog()
   const row = sequence(session, relation, rights)
   session.runner.lockNow(row.oid, 'row-exclusive')
   return row
