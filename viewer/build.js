@@ -35,6 +35,7 @@ const REPLACED = {
   'sql/session/threads/parallel.ts': 'threads.ts',
   'sql/executor/exchange/threads.ts': 'threads.ts',
   'sql/session/nodes/passage.ts': 'passage.ts',
+  'sql/session/lifting/familiar.ts': 'familiar.ts',
   'sql/catalog/own-routines/key-value.ts': 'scripts.ts',
   'sql/catalog/own-routines/ledger.ts': 'scripts.ts',
   'sql/catalog/own-routines/sagas.ts': 'scripts.ts',
