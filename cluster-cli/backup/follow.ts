@@ -109,8 +109,10 @@ function isPassing(error: unknown): boolean {
 /** A second command would move the first one's hold, and its file would seem to end the first one's. */
 async function followAlone(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<never> {
   // A store's name would take a checkpoint, for which the server may have no room.
-  const { rows } = await client.query<{ at: number }>("select date_part('epoch', pg_postmaster_start_time()) as at")
-  const unlock = await tryLock(join(archive.folder, `${client.port} ${rows[0]!.at}`))
+  const { rows } = await client.query<{ run: string }>(
+    "select concat(current_setting('port'), ' ', extract(epoch from pg_postmaster_start_time())) as run",
+  )
+  const unlock = await tryLock(join(archive.folder, rows[0]!.run))
   if (unlock === undefined)
     throw new BackupError(`another backup --follow of this server writes into ${archive.folder}`)
   return await follow(archive, client, say).finally(unlock)
@@ -177,9 +179,10 @@ async function clusterWatch(
     if (cluster === undefined || cluster === known) return
     known = cluster
     // The changes matter more.
-    await backUp(archive, client, say).catch((error: unknown) =>
-      say(`the server has replicas now: take a backup. This one failed: ${explained(error)}`),
-    )
+    await backUp(archive, client, say).catch(async (error: unknown) => {
+      say(`the server has replicas now: take a backup. This one failed: ${explained(error)}`)
+      await client.query('select alopex_backup_end()')
+    })
   }
 }
 

@@ -91,6 +91,7 @@ const EITHER_ORDER = [
     'TABLE v',
     '22',
   ],
+  [`${withDefault(1)}; CREATE VIEW u AS SELECT f()`, 'CREATE VIEW v AS TABLE u', withDefault(22), 'TABLE v', '22'],
   [withDefault(1), 'CREATE VIEW v AS SELECT f()', withDefault(22), 'TABLE v', '22'],
   [
     `${TYPE}; ${STORED}`,

@@ -44,24 +44,32 @@ export async function lockDependencies(ddl: Ddl, mark: number, before: CatalogVi
     const kind = KIND_OF.get(address.classOid)!
     if (descriptorAt(committedCatalog(ddl), address) === undefined)
       throw sqlError('42704', `referenced ${WORDS[kind] ?? kind} was concurrently dropped`)
-    if (kind === 'type') await holdShapes(ddl, address.object, before)
-    for (const object of copiedWith(before, address))
-      await holdAsSeen(ddl, { ...address, object }, 'access-share', before, copiedPart)
+    for (const each of throughViews(before, address)) await holdDefinition(ddl, each, before)
   }
   for (const type of newlyIndexed(ddl, mark)) await holdShapes(ddl, type, before)
 }
 
-/** Objects of its class whose definitions its dependents carry along or obey. Whoever changes one looks for committed ones only. */
-function copiedWith(catalog: CatalogView, { classOid, object }: ObjectAddress): Iterable<Oid> {
-  if (classOid === CLASS.type)
-    return typesAndDomainsIn(catalog, object).flatMap(({ kind, oid }) => (kind === 'd' ? oid : []))
-  if (classOid === CLASS.function) return catalog.own('function', object)?.argDefaults ? [object] : []
-  const isView = (each: Omit<ObjectAddress, 'sub'>): boolean =>
-    each.classOid === CLASS.relation && catalog.own('relation', each.object)?.kind === 'v'
-  const views = new Set(isView({ classOid, object }) ? [object] : [])
-  for (const view of views)
-    for (const { to } of needsOf(catalog, 'relation', catalog.relation(view)!)) if (isView(to)) views.add(to.object)
-  return views
+const isView = (catalog: CatalogView, { classOid, object }: ObjectAddress): boolean =>
+  classOid === CLASS.relation && catalog.own('relation', object)?.kind === 'v'
+
+/** The object, and all that it uses if it is a view: a stored query holds those of its views. */
+function throughViews(catalog: CatalogView, address: ObjectAddress): Iterable<ObjectAddress> {
+  const found = new Map([[whole(address), address]])
+  for (const each of found.values())
+    if (isView(catalog, each))
+      for (const { to } of needsOf(catalog, 'relation', catalog.relation(each.object)!)) found.set(whole(to), to)
+  return found.values()
+}
+
+/** What dependents carry along or obey. Whoever changes it looks for committed ones only. Throws Busy. */
+async function holdDefinition(ddl: Ddl, address: ObjectAddress, before: CatalogView): Promise<void> {
+  const { classOid, object } = address
+  const hold = (held: Oid) => holdAsSeen(ddl, { ...address, object: held }, 'access-share', before, copiedPart)
+  if (classOid === CLASS.type) {
+    await holdShapes(ddl, object, before)
+    for (const { kind, oid } of typesAndDomainsIn(before, object)) if (kind === 'd') await hold(oid)
+  } else if (classOid === CLASS.function ? before.own('function', object)?.argDefaults : isView(before, address))
+    await hold(object)
 }
 
 /** A GRANT is no reason to build a materialized view again. */

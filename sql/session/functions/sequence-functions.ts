@@ -54,7 +54,9 @@ function lookUp(session: Backend, relation: number, rights: string): RelationRow
 /** The same, locked: the evaluation begins anew when it has waited for that. */
 function used(session: Backend, relation: number, rights: string): RelationRow {
   // Another session may have given it new storage since this statement began.
-  session.transaction.refreshCatalog()
+  const committed = session.server.catalogs.catalog(session.databaseOid).own('relation', oid(relation))
+  if (committed !== undefined && committed !== session.catalog.relation(committed.oid))
+    session.transaction.refreshCatalog()
   const row = sequence(session, relation, rights)
   session.runner.lockNow(row.oid, 'row-exclusive')
   return row
