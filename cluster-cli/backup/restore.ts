@@ -115,6 +115,7 @@ function isAbandoned(entry: string, prefix: string): boolean {
 }
 
 async function moveEntries(from: string, to: string): Promise<void> {
+  if (existsSync(join(to, LAST_FILE))) throw new BackupError(`${to} has got another store meanwhile, which stays`)
   if ((await stat(to)).uid === process.getuid?.()) await chmod(to, 0o700)
   for (const entry of await readdir(from)) if (entry !== LAST_FILE) await rename(join(from, entry), join(to, entry))
   await syncFolder(to)

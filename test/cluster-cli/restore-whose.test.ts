@@ -2,7 +2,7 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -10,6 +10,7 @@ import { afterAll, expect, onTestFinished, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { lastMoment } from '../../cluster-cli/backup/changes.ts'
 import { keepNewest } from '../../cluster-cli/backup/keep.ts'
+import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
 import { readSources } from '../../cluster-cli/backup/sources.ts'
 import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
@@ -158,4 +159,13 @@ test('two backups at once that keep one do not remove each other', PATIENT, asyn
   const [old, ...fresh] = [await take(), await take(), await take()]
   await Promise.all(fresh.map((name) => keepNewest(archive, name, [old], 1, expect.fail)))
   expect(await archive.names()).toEqual(fresh)
+})
+
+test('a restore is not laid over a store that has come meanwhile', PATIENT, async () => {
+  const [archive, data, { host, port }] = [new Archive(join(folder, 'late')), join(folder, 'taken'), await start()]
+  await takeBackup(archive, { host, port, user: 'postgres' })
+  mkdirSync(data)
+  const meanwhile = async () => writeFileSync(join(data, 'CURRENT'), '')
+  await expect(restoreBackup(archive, undefined, data, undefined, meanwhile)).rejects.toThrow('another store')
+  expect(readdirSync(data)).toEqual(['CURRENT'])
 })
