@@ -23,6 +23,9 @@ export interface Catalog extends TypeLookup {
   readonly databaseOid: Oid
   readonly databaseName: string
 
+  /** For a plan's operators, which look things up as they run: one that stays as this one is now. An editor does not. */
+  steady(): Catalog
+
   /** Runs `work`. `holdsUnder`: whether another catalog answers all that it has asked in the same way. */
   watching<T>(work: () => T): { readonly made: T; readonly holdsUnder: (other: Catalog) => boolean }
 

@@ -291,7 +291,7 @@ export function compiledAnew(host: StatementHost, known: PreparedQuery): Prepare
   // Copies, since what others have compiled of a query or a plan is kept with it.
   const query = { ...known.query }
   const planned = { ...known.planned, plan: { ...known.planned.plan } }
-  const env = compileEnv(catalog, chooseMode(planned.plan, known.isRepeated))
+  const env = compileEnv(catalog.steady(), chooseMode(planned.plan, known.isRepeated))
   const prepared: PreparedQuery = {
     ...known,
     query,
@@ -398,7 +398,7 @@ export function planQuery(
   const views = viewLocks(host.catalog, b)
   const unread = unreadLocks(host.catalog, b, plan)
   const planned = views.length + unread.length === 0 ? plan : { ...plan, locks: [...views, ...plan.locks, ...unread] }
-  const env = compileEnv(host.catalog, chooseMode(planned.plan, repeated))
+  const env = compileEnv(host.catalog.steady(), chooseMode(planned.plan, repeated))
   const columns = outputColumns(query)
   const prepared: PreparedQuery = {
     query,
@@ -447,7 +447,7 @@ export function replanned(
 ): PreparedQuery {
   const allowed = forPlanner(host, bindContext(host, '', [], true), query, prepared.callsRoutine)
   const planned = { ...planOnly(host, allowed, { rowsWanted }), locks: prepared.planned.locks }
-  const operator = compilePlan(planned.plan, compileEnv(host.catalog, 'often'))
+  const operator = compilePlan(planned.plan, compileEnv(host.catalog.steady(), 'often'))
   return fittable(host, { ...prepared, planned, operator, point: undefined }, allowed, rowsWanted)
 }
 
@@ -526,7 +526,7 @@ export function fittedTo(host: StatementHost, prepared: PreparedQuery, values: r
 }
 
 function withPlan(host: StatementHost, prepared: PreparedQuery, own: PlannedStatement): PreparedQuery {
-  const operator = compilePlan(own.plan, compileEnv(host.catalog, chooseMode(own.plan, false)))
+  const operator = compilePlan(own.plan, compileEnv(host.catalog.steady(), chooseMode(own.plan, false)))
   return {
     ...prepared,
     planned: { ...prepared.planned, plan: own.plan, outerSlots: own.outerSlots, cteSlots: own.cteSlots },

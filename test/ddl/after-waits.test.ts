@@ -135,3 +135,11 @@ test.each([
     AS 'BEGIN PERFORM pg_advisory_xact_lock(1); RETURN (TABLE t); END'`)
   expect(await behind('SELECT pg_advisory_xact_lock(1)', `CREATE TEMP TABLE z (); ${waiting}`, change)).toContain('22')
 })
+
+test('after DDL of its own, a running query keeps the index that it began with', async () => {
+  await db.ask(`CREATE TABLE t AS SELECT g i, g j FROM generate_series(1, 500) g; CREATE INDEX x ON t (i);
+    CREATE FUNCTION f() RETURNS void LANGUAGE plpgsql AS 'BEGIN PERFORM FROM pg_am; END'`)
+  await db.ask('SET enable_seqscan = off', 'c2')
+  const query = 'CREATE TEMP TABLE z (); SELECT pg_advisory_xact_lock(1), f(), (SELECT j FROM t WHERE i = 22)'
+  expect(await behind('SELECT pg_advisory_xact_lock(1)', query, 'REINDEX INDEX x')).toContain('22')
+})

@@ -44,3 +44,17 @@ test('an older snapshot keeps the partition, but cannot refer to its rows', asyn
   expect(await ask('insert into r values (1)', 'reader')).toContain('23503')
   expect(await detaching).toContain('ALTER TABLE')
 })
+
+test('a cursor keeps the partition, also after DDL of its own transaction', async () => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask(`create table p (k int) partition by list (k); create table p1 partition of p for values in (1);
+    create table p2 partition of p for values in (2); insert into p values (1), (2)`)
+  await ask('begin; create temp table z (); declare c cursor for select * from p where k = (select 2)', 'reader')
+  const detaching = ask('alter table p detach partition p2 concurrently', 'detacher')
+  await expect
+    .poll(() => ask('select from pg_inherits where inhdetachpending'), { timeout: 60_000 })
+    .toContain('SELECT 1')
+  expect(await ask('fetch all c; commit', 'reader')).toBe('2\nFETCH 1\nCOMMIT')
+  await detaching
+})

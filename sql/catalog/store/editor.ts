@@ -113,6 +113,14 @@ export class Editor extends CatalogView implements CatalogEditor {
     return this.#version
   }
 
+  /** It shares this editor's objects, until the next change takes a fork of them. */
+  #steady: CatalogView | undefined
+  override steady(): CatalogView {
+    return (this.#steady ??= new CatalogView(this.#version, this.databaseOid, this.local, this.shared, {
+      newestType: (_, type) => this.newestType(type),
+    }))
+  }
+
   override newestType(wanted: Oid): TypeRow | undefined {
     return this.#isWritten('type', wanted) ? undefined : super.newestType(wanted)
   }
@@ -315,6 +323,11 @@ export class Editor extends CatalogView implements CatalogEditor {
   }
 
   #apply(change: Change): void {
+    if (this.#steady !== undefined) {
+      this.#steady = undefined
+      this.local = this.local.fork()
+      this.shared = this.shared.fork()
+    }
     const objects = change.shared ? this.shared : this.local
     if (change.addedIndex !== undefined)
       change.row = withIndexes(objects.get('relation', change.oid)!, [change.addedIndex])
@@ -363,6 +376,7 @@ export class Editor extends CatalogView implements CatalogEditor {
   /** Others may have committed DDL since: begin from the newest catalog, with the own changes on top. */
   rebase(): void {
     if (this.current) return
+    this.#steady = undefined
     this.#committed = this.#base.newest(this.databaseOid)
     this.local = this.#committed.local.fork()
     this.shared = this.#committed.shared.fork()

@@ -87,6 +87,10 @@ export class CatalogView implements Catalog {
     return new CatalogView(nextVersion(), this.databaseOid, this.local, this.shared, origin, unread)
   }
 
+  steady(): CatalogView {
+    return this
+  }
+
   watching<T>(work: () => T): { readonly made: T; readonly holdsUnder: (other: Catalog) => boolean } {
     const { version } = this
     const [local, shared] = [new Premises(), new Premises()]
