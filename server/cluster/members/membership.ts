@@ -422,7 +422,7 @@ export class Membership {
       await this.#awaitSuccessor(() => (this.#roster.group.progress().get(target)?.match ?? 0) >= index)
       await this.#betweenCommits(() => {
         // A step for a node that was removed meanwhile would bring it back.
-        if (this.#roster.contacts().has(target))
+        if (this.#roster.group.members.learners.has(target))
           this.#propose([
             { kind: 'voter', node: target },
             { kind: 'learner', node: self },
