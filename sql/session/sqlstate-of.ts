@@ -88,7 +88,7 @@ export function toSqlError(thrown: unknown, database?: Oid): unknown {
   const error = ofFailedRead(thrown)
   if (error instanceof KvError) {
     if (error.reason.kind === 'deadlock' && database !== undefined) {
-      const detail = error.reason.detail.replaceAll(/ on relation \d+(?=;)/g, `$& of database ${database}`)
+      const detail = error.reason.detail.replaceAll(/( on relation \d+) (?=\d+;)/g, '$1 of database ')
       return WORDS.deadlock({ kind: 'deadlock', detail })
     }
     const words = WORDS[error.reason.kind] as (reason: KvReason, message: string) => SqlError
