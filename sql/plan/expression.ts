@@ -156,7 +156,12 @@ export type Expression =
       readonly containerType: Oid
       readonly assign: Expression | undefined
     } & Typed)
-  | ({ readonly kind: 'subquery'; readonly link: SubqueryLink; readonly query: Query } & Typed)
+  | ({
+      readonly kind: 'subquery'
+      readonly link: SubqueryLink
+      readonly query: Query
+      readonly repetition?: number
+    } & Typed)
   /** Planner: what a subquery becomes. */
   | SubplanExpression
   /** Only inside targets, HAVING and ORDER BY of a query with aggregation; the planner replaces it by a column of the Aggregate operator. */

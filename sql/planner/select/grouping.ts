@@ -143,16 +143,18 @@ export function withDependentOrder(
 
 /**
  * Two outputs of one expression are two keys in `GROUPING SETS ((1), (2))`, each NULL in the other's set. Keys are found by their
- * expressions, so a later one is given another form of the same value.
+ * expressions, so a later one is given another form of the same value. So is a constant, which is NULL only where it is the key.
  */
-export function withKeysApart(query: Query): Query {
+export function withKeysApart({ shared }: Level, query: Query): Query {
   if (query.groupingSets === undefined) return query
   const keys = new ExpressionList()
+  const isTaken = (e: Expression, written: Expression): boolean =>
+    keys.find(e) >= 0 || (e === written && shared.fold(e).kind === 'const')
   const targets = query.targets.map((target, at) => {
     if (!query.groupBy.some((key) => key.target === at)) return target
     let { expression } = target
     const { type, typmod } = expression
-    while (keys.find(expression) >= 0) expression = { kind: 'coalesce', args: [expression], type, typmod }
+    while (isTaken(expression, target.expression)) expression = { kind: 'coalesce', args: [expression], type, typmod }
     keys.add(expression)
     return { ...target, expression }
   })

@@ -237,7 +237,7 @@ function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
   const sorted = isGrouped(given) || !isPlainRows(given) ? given : withoutConstantKeys(level, given)
   const { query, context, paths, parts, streamed } = planRows(
     level,
-    withKeysApart(numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, sorted)))),
+    withKeysApart(level, numberVolatileCalls(level, withRankAsLimit(level, withDistinctByKey(level, sorted)))),
     (flat) => [...lockKeys(flat), ...partnersOf(flat)],
     planQuery,
   )

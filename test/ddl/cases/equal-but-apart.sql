@@ -1,0 +1,14 @@
+create table t as select id, id % 2 as a from generate_series(1, 8) id;
+create sequence numbers;
+select count(*) from (select floor(random() * 2), floor(random() * 2) from generate_series(1, 500) group by 1, 2) dice;
+select nextval('numbers'), nextval('numbers') from t where id < 3 order by 1, 2;
+select bool_and(x = y) from (select random() x, random() y from t group by 1) s;
+select bool_or(x = y) from (select (select random()) x, (select random()) y from t order by 1) s;
+select bool_or(x = y) from (select (select random() + id) x, (select random() + id) y from t group by 1, 2) s;
+select bool_or(x = y) from (select (select random() + id) x, (select random() + id) y from t offset 1) s;
+select sum((select random() + id)) = sum((select random() + id)) from t;
+select array_agg(distinct (select floor(random()) + a) order by (select floor(random()) + a)) from t;
+select 'x' k, 'x' l, coalesce(null, 'x'), grouping(a), a from t group by rollup(k, a) order by 4, 5 limit 2;
+select count(k), count(l), count(m) from (select 'x' k, 'x' l, upper('x') m from t group by rollup(k)) s;
+select count(*), sum(n) from (select 1 k, count(*) + 1 n from t group by rollup(k) having count(*) > 1) s;
+select count(k), count(l) from (select 1 + 1 k, 1 + 1 l from t group by cube(a, k)) s;
