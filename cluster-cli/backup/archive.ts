@@ -8,11 +8,13 @@
  *
  * A list is written last: a backup that was broken off is none, and what it has copied serves the next one.
  */
+
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 
 const FORMAT = 1
 /** Of a cluster whose ranges are spread: an earlier release would restore only a part of it. */
@@ -159,7 +161,7 @@ export class Archive {
       const path = this.contentsPath(sha256)
       await makeFolder(dirname(path))
       await rename(temporary, path)
-      await syncFolder(dirname(path))
+      await syncPath(dirname(path))
       return { sha256, bytes }
     } catch (error) {
       await rm(temporary, { force: true })
@@ -227,19 +229,10 @@ export async function writeWhole(
   }
   await file.close()
   await rename(temporary, path)
-  await syncFolder(dirname(path))
+  await syncPath(dirname(path))
 }
 
 /** A new one's name is on the disk too. */
 async function makeFolder(path: string, mode = 0o777): Promise<void> {
-  if ((await mkdir(path, { recursive: true, mode })) !== undefined) await syncFolder(dirname(path))
-}
-
-export async function syncFolder(path: string): Promise<void> {
-  const folder = await open(path, 'r')
-  try {
-    await folder.sync()
-  } finally {
-    await folder.close()
-  }
+  if ((await mkdir(path, { recursive: true, mode })) !== undefined) await syncPath(dirname(path))
 }

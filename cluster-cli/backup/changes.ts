@@ -10,12 +10,14 @@
  * What lies between the two moments is complete with the frame that names its end. A length that leads nowhere is a torn end only
  * if nothing whole lies behind it.
  */
+
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
-import { type Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
+import { type Archive, BackupError, writeWhole } from './archive.ts'
 import { CLOCK_STATES, type Timing } from './timing.ts'
 
 const FORMAT = 2
@@ -348,7 +350,7 @@ export class ChangeWriter {
     const isTaken = (await stat(path).catch(() => undefined)) !== undefined
     const file = await open(isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path, 'wx', 0o600)
     await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store })))
-    await syncFolder(folder)
+    await syncPath(folder)
     return file
   }
 

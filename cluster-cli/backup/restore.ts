@@ -13,8 +13,9 @@ import { counting, type Progress, QUIET, withProgress } from '../../server/trans
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import { RESTORING } from '../../storage/engine/missing-files.ts'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
-import { Archive, BackupError, syncFolder, writeWhole } from './archive.ts'
+import { Archive, BackupError, writeWhole } from './archive.ts'
 import { changesAfter, lastMoment } from './changes.ts'
 import { endOf } from './locate.ts'
 
@@ -98,7 +99,7 @@ export async function restoreBackup(
     await finish?.(coming)
     alterSetting(systemFileOf(coming), HOLD_SAGAS_BEFORE, new Date().toISOString())
     await (there === undefined ? rename(coming, target) : moveEntries(coming, target))
-    await syncFolder(parent)
+    await syncPath(parent)
   } catch (error) {
     await rm(coming, { recursive: true, force: true })
     throw error
@@ -118,7 +119,7 @@ async function moveEntries(from: string, to: string): Promise<void> {
   if (existsSync(join(to, LAST_FILE))) throw new BackupError(`${to} has got another store meanwhile, which stays`)
   if ((await stat(to)).uid === process.getuid?.()) await chmod(to, 0o700)
   for (const entry of await readdir(from)) if (entry !== LAST_FILE) await rename(join(from, entry), join(to, entry))
-  await syncFolder(to)
+  await syncPath(to)
   for (const entry of await readdir(from)) await rename(join(from, entry), join(to, entry))
   await rm(from, { recursive: true })
 }

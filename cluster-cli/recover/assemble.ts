@@ -3,6 +3,7 @@
  * each range of which another has a newer copy is taken from there (choice.ts). Commits that were under way are then finished or
  * taken back, as any new coordinator does it.
  */
+
 import { existsSync } from 'node:fs'
 import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -11,6 +12,7 @@ import { systemFileOf } from '../../server/config/config.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { nextRow, rowTimestamp } from '../../storage/engine/page.ts'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { GARBAGE_MARK, type KeySpan, rangeSpan, TABLES, VERSIONED_SPANS } from '../../storage/keys/map.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
@@ -18,7 +20,6 @@ import { clockKeyOf } from '../../storage/range/range.ts'
 import { type RangeEntry, readDirectory, SYSTEM_RANGE } from '../../storage/router/directory.ts'
 import { NEWEST } from '../../storage/router/far/reads.ts'
 import { noteKeyOf, readNote } from '../../storage/router/service.ts'
-import { syncFolder } from '../backup/archive.ts'
 import { clearSpan, putRows } from '../backup/rest.ts'
 import { type Choice, choose, hasGap, partsOf } from './choice.ts'
 import { identityOf, openSurvivor, type Survivor } from './survivor.ts'
@@ -60,7 +61,7 @@ export async function assemble(
     await finish(base.path, ranges)
     await chmod(base.path, 0o700)
     await rename(base.path, target)
-    await syncFolder(dirname(target))
+    await syncPath(dirname(target))
   } finally {
     await close()
     await rm(scratch, { recursive: true, force: true })

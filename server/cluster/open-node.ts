@@ -8,6 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import { VERSION } from '../../replication/transport/version.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import { ConfigError } from '../config/config.ts'
 import { type Identity, readIdentity } from './members/identity.ts'
 import { freePortApartFrom } from './members/port.ts'
@@ -16,7 +17,7 @@ import type { NodeOptions } from './options.ts'
 import type { Running } from './serving.ts'
 import { checkUnclaimed, whileClaimed } from './store/claim.ts'
 import { type Address, clientsAddress, copyAnew, isUnfinished, type Joined, joinCluster } from './store/copy.ts'
-import { syncFolder, UNFINISHED } from './store/pieces.ts'
+import { UNFINISHED } from './store/pieces.ts'
 import { loadRangeGroups } from './store/stored-log.ts'
 
 const COPY_TRIES = 5
@@ -98,7 +99,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   if (joined?.system !== undefined) {
     await (await loadRangeGroups()).beginWithSystem(engine, joined.system)
     await rm(join(folder, UNFINISHED))
-    await syncFolder(folder)
+    await syncPath(folder)
     options.log.info('this node begins with range 1, and copies the others as it is given them')
   }
   identity ??= firstIdentity(name)

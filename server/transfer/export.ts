@@ -5,11 +5,13 @@
  *     export.parquet/  schema.json            what belongs to all of them
  *                      docs.parquet …         each with its own table's schema: it can be read alone
  */
+
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, mkdtemp, open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import { ConfigError } from '../config/config.ts'
 import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
@@ -233,16 +235,8 @@ function fileNames(tables: readonly Table[], extension: string): string[] {
 }
 
 /** Not every file system can do it for a folder. */
-async function sync(path: string): Promise<void> {
-  const file = await open(path)
-  try {
-    await file.sync()
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
-  } finally {
-    await file.close()
-  }
-}
+const sync = (path: string): Promise<unknown> =>
+  syncPath(path).catch((error: NodeJS.ErrnoException) => error.code === 'EINVAL' || Promise.reject(error))
 
 /** False: nothing is there. Throws for a folder with anything else in it. */
 async function isEarlierExport(to: string): Promise<boolean> {

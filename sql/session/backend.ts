@@ -641,7 +641,7 @@ export abstract class Backend implements ContextHost {
   }
 
   #failed(error: unknown): unknown {
-    let known = toSqlError(unlessSuspend(error), this.databaseOid)
+    let known = toSqlError(unlessSuspend(error))
     // A function's wait for a lock is ended by cancelling it, whatever the reason.
     if (known instanceof SqlError && known.code === '57014') known = this.#interrupts.terminated ?? known
     if (known instanceof SqlError && known.code === '40P01') this.counters.deadlocks++

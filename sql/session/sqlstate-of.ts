@@ -1,5 +1,5 @@
 /** Every storage failure has one SQLSTATE and PostgreSQL's words. A new kind of KvReason does not compile until it has both. */
-import { key, type Oid, timestamp } from '../../storage/keys/brand.ts'
+import { key, timestamp } from '../../storage/keys/brand.ts'
 import { type CommitMark, KvError, type KvReason, ofFailedRead } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords, isFileError } from '../types/file-error.ts'
@@ -54,7 +54,10 @@ const WORDS = {
   'lock-not-available': () => sqlError('55P03', 'could not obtain lock on row'),
   'lock-timeout': () => sqlError('55P03', 'canceling statement due to lock timeout'),
   deadlock: (reason: KvReason & { kind: 'deadlock' }) =>
-    sqlError('40P01', 'deadlock detected', { detail: reason.detail, hint: 'See server log for query details.' }),
+    sqlError('40P01', 'deadlock detected', {
+      detail: reason.detail.replaceAll(/( on relation \d+) (?=\d+;)/g, '$1 of database '),
+      hint: 'See server log for query details.',
+    }),
   'not-leader': () =>
     sqlError('40001', 'could not commit because the primary is changing', { hint: 'Nothing was written: try again.' }),
   'out-of-reach': (_: KvReason, message: string) =>
@@ -84,13 +87,9 @@ const WORDS = {
 } as const satisfies { readonly [K in KvReason['kind']]: (reason: KvReason & { kind: K }, message: string) => SqlError }
 
 /** What a statement ends with. Errors that are not known here are bugs and pass through. */
-export function toSqlError(thrown: unknown, database?: Oid): unknown {
+export function toSqlError(thrown: unknown): unknown {
   const error = ofFailedRead(thrown)
   if (error instanceof KvError) {
-    if (error.reason.kind === 'deadlock' && database !== undefined) {
-      const detail = error.reason.detail.replaceAll(/( on relation \d+) (?=\d+;)/g, '$1 of database ')
-      return WORDS.deadlock({ kind: 'deadlock', detail })
-    }
     const words = WORDS[error.reason.kind] as (reason: KvReason, message: string) => SqlError
     return words(error.reason, error.message)
   }

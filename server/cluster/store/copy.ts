@@ -17,6 +17,7 @@ import type { SystemCopy } from '../../../replication/ranges/ranges.ts'
 import { NODE_SUBJECT } from '../../../replication/transport/certificate.ts'
 import { decodeFrame, encodeFrame } from '../../../replication/transport/frames.ts'
 import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
+import { syncPath } from '../../../storage/engine/sync-path.ts'
 import { ConfigError } from '../../config/config.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
@@ -35,7 +36,7 @@ import {
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
 import { freePort } from '../members/port.ts'
 import { whileClaimed } from './claim.ts'
-import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, syncFolder, UNFINISHED } from './pieces.ts'
+import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
 export interface Address {
@@ -405,7 +406,7 @@ export async function copyAnew(
     if (aside !== '') {
       await mkdir(join(folder, aside), { recursive: true, mode: 0o700 })
       for (const name of await storeFiles(folder)) await rename(join(folder, name), join(folder, aside, name))
-      await syncFolder(join(folder, aside))
+      await syncPath(join(folder, aside))
       await noteUnfinished(folder, '')
     }
     // Its own store is gone by the time that damage shows.
@@ -419,7 +420,7 @@ export async function copyAnew(
 async function noteUnfinished(folder: string, aside: string): Promise<void> {
   await writeFile(join(folder, `${UNFINISHED}.new`), aside, { flush: true })
   await rename(join(folder, `${UNFINISHED}.new`), join(folder, UNFINISHED))
-  await syncFolder(folder)
+  await syncPath(folder)
 }
 
 async function moveIn(folder: string): Promise<void> {
@@ -430,7 +431,7 @@ async function moveIn(folder: string): Promise<void> {
     if (isOfStore(name) || !existsSync(join(folder, name)))
       await rename(join(folder, INCOMING, name), join(folder, name))
   await rm(join(folder, INCOMING), { recursive: true })
-  await syncFolder(folder)
+  await syncPath(folder)
 }
 
 async function copyStore(client: pg.Client, folder: string, takesDamage = false): Promise<number> {

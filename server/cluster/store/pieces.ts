@@ -31,11 +31,6 @@ export const isOfStore = (name: string): boolean => !STAYS.has(name) && !name.st
 export const storeFiles = async (folder: string): Promise<readonly string[]> =>
   (await readdir(folder)).filter(isOfStore)
 
-export async function syncFolder(folder: string): Promise<void> {
-  const entries = await open(folder)
-  await entries.sync().finally(() => entries.close())
-}
-
 export interface StoreFile {
   readonly name: string
   readonly bytes: number
