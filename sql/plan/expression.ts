@@ -155,6 +155,8 @@ export type Expression =
       readonly lower: readonly (Expression | undefined)[]
       readonly containerType: Oid
       readonly assign: Expression | undefined
+      /** `assign` is over `case-test`, the part that it replaces (SET a[1].x = 5). */
+      readonly readsPart?: true
     } & Typed)
   | ({
       readonly kind: 'subquery'

@@ -30,6 +30,8 @@ export function bindIndirection(b: BindContext, scope: Scope, node: A_Indirectio
   return e
 }
 
+type Subscript = Extract<Expression, { kind: 'subscript' }>
+
 /** container[…][…]; with `assign` the container after the assignment. */
 export function bindSubscript(
   b: BindContext,
@@ -37,7 +39,7 @@ export function bindSubscript(
   container: Expression,
   steps: readonly Node[],
   assign: Expression | undefined,
-): Expression {
+): Subscript {
   const base = baseType(b, container.type)
   const indices = steps.map((step) => ('A_Indices' in step ? step.A_Indices : {}))
   const slice = indices.some((index) => index.is_slice === true)
@@ -108,7 +110,7 @@ function bindJsonSubscript(
   steps: readonly Node[],
   slice: boolean,
   assign: Expression | undefined,
-): Expression {
+): Subscript {
   if (slice) throw errorAt(b, '42804', 'jsonb subscript does not support slices')
   const upper = steps.map((step) => {
     const node = ('A_Indices' in step ? step.A_Indices.uidx : undefined)!
@@ -143,7 +145,7 @@ function bindHstoreSubscript(
   indices: readonly A_Indices[],
   slice: boolean,
   assign: Expression | undefined,
-): Expression {
+): Subscript {
   if (slice || indices.length > 1) throw errorAt(b, '0A000', 'hstore allows only one subscript')
   const node = indices[0]!.uidx!
   const key = containers().expression(b, scope, node)

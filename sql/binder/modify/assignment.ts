@@ -139,17 +139,17 @@ function writePart(
   if (count > 0) {
     const own = steps.slice(0, count)
     const rest = steps.slice(count)
-    const element =
-      rest.length === 0
-        ? value
-        : writePart(b, scope, name, bindSubscript(b, scope, whole, own, undefined), rest, value, location)
-    return intoOwnType(b, whole.type, bindSubscript(b, scope, whole, own, element))
+    if (rest.length === 0) return intoOwnType(b, whole.type, bindSubscript(b, scope, whole, own, value))
+    const read = bindSubscript(b, scope, whole, own, undefined)
+    const old: Expression = { kind: 'case-test', type: read.type, typmod: read.typmod }
+    const stored = bindSubscript(b, scope, whole, own, writePart(b, scope, name, old, rest, value, location))
+    return intoOwnType(b, whole.type, { ...stored, readsPart: true })
   }
-  const { field, index, all } = fieldOf(b, name, whole, steps[0]!, location)
-  const next = writePart(b, scope, name, field, steps.slice(1), value, location)
-  // What earlier assignments have put into other fields is computed once.
+  const { index, all } = fieldOf(b, name, whole, steps[0]!, location)
+  // What earlier assignments have put into fields is computed once.
   const kept = (i: number): Expression =>
     whole.kind === 'row' ? whole.fields[i]! : { kind: 'field', arg: whole, index: i, ...all[i]! }
+  const next = writePart(b, scope, name, kept(index), steps.slice(1), value, location)
   const fields = all.map((_, i) => (i === index ? next : kept(i)))
   const names = all.map((each) => each.name)
   return intoOwnType(b, whole.type, { kind: 'row', fields, names, type: baseType(b, whole.type), typmod: -1 })

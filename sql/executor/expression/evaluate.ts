@@ -238,7 +238,10 @@ function walkSubscript(e: Of<'subscript'>, w: Walk): Value {
   const byKey = KEY_SUBSCRIPTS.get(e.containerType)
   if (e.assign === undefined)
     return byKey ? byKey.fetch(container, upper, w.x.context) : fetchSubscript(container, e.slice, lower, upper)
-  const value = walk(e.assign, w)
+  const { assign } = e
+  const value = e.readsPart
+    ? withCaseTest(w, container && fetchSubscript(container, e.slice, lower, upper), () => walk(assign, w))
+    : walk(assign, w)
   return byKey ? byKey.store(container, upper, value) : storeSubscript(container, e.slice, lower, upper, value)
 }
 

@@ -616,13 +616,17 @@ export class CodeWriter {
         list.map((b) => (b === undefined ? 'undefined' : this.value(b))).join(', ')
       const upper = `[${bounds(e.upper)}]`
       const lower = `[${bounds(e.lower)}]`
+      const part = () => `${this.#runtime('fetchSubscript')}(${container}, ${e.slice}, ${lower}, ${upper})`
+      const outside = this.#caseTest
+      if (e.readsPart) this.#caseTest = [...outside, this.#unlessNull([container], part())]
       const assigned = e.assign === undefined ? '' : this.value(e.assign)
+      this.#caseTest = outside
       const call = byKey
         ? fetch
           ? `${this.bind(byKey.fetch)}(${container}, ${upper}, ${this.#context()})`
           : `${this.bind(byKey.store)}(${container}, ${upper}, ${assigned})`
         : fetch
-          ? `${this.#runtime('fetchSubscript')}(${container}, ${e.slice}, ${lower}, ${upper})`
+          ? part()
           : `${this.#runtime('storeSubscript')}(${container}, ${e.slice}, ${lower}, ${upper}, ${assigned})`
       this.lines.push(`${result} = ${call}`)
     })

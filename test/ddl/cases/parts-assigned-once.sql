@@ -1,0 +1,18 @@
+create sequence s;
+create type p as (x int,y int);
+create type pp as (a p,b int[]);
+create table t(id serial primary key,a p[],c pp,j jsonb,n int default 7);
+insert into t(a) values(array[(1,1),(2,2),(3,3),(4,4)]::p[]);
+update t set a[nextval('s')].x=9 returning a;
+select setval('s',10);
+update t set a[1].x=nextval('s'),a[1].y=nextval('s'),a[2].x=nextval('s') returning a;
+select setval('s',20);
+update t set c.a.x=nextval('s'),c.a.y=nextval('s'),c.b[1]=nextval('s'),c.b[2]=nextval('s') returning c;
+select setval('s',30);
+insert into t(a[1].x,a[1].y) values(nextval('s'),nextval('s')) returning a;
+select setval('s',1);
+do $$declare v p[]:=array[(1,1),(2,2),(3,3),(4,4)]::p[]; begin v[nextval('s')].x:=9; raise notice '%',v; end$$;
+update t set a[1].x=1,a[1].y=1,a[2].x=1,a[2].y=1,a[3].x=1,a[3].y=1,a[4].x=1,a[4].y=1,a[5].x=1,a[5].y=1,a[6].x=1,a[6].y=1,a[7].x=1,a[7].y=1,a[8].x=1,a[8].y=1,a[9].x=1,a[9].y=1,a[10].x=1,a[10].y=1 where id=1 returning a;
+insert into t(a) select case when g % 2 = 0 then array[(g, g)::p] end from generate_series(1, 3000) g;
+update t set a[1].x = case id % 3 when 0 then 1 else 2 end, a[2].y = id;
+select sum(a[1].x), sum(a[1].y), sum(a[2].y) from t;
