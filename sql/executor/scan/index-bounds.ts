@@ -68,11 +68,8 @@ function pointOf(index: IndexSource, values: readonly ((x: Execution) => Value)[
       return write(row)
     }
   }
-  const row: Value[] = values.map(() => null)
-  return (x) => {
-    for (let i = 0; i < values.length; i++) row[i] = values[i]!(x)
-    return write(row)
-  }
+  // A row for each call: a value may come from a function that runs this plan again.
+  return (x) => write(values.map((value) => value(x)))
 }
 
 /** The plan's values for one execution. */
