@@ -14,3 +14,8 @@ create table u(a text collate "C" primary key, b text, check (b > 'a' collate "C
 select pg_get_constraintdef(oid), pg_get_constraintdef(oid, true) from pg_constraint where conrelid = 'u'::regclass order by oid;
 create view w as select a, b collate "C" as b2, b from u where b collate "C" < a and (b || a) collate "C" like 'x%' order by b collate "C";
 select pg_get_viewdef('w'), pg_get_viewdef('w', true);
+create table by_bytes (k text collate "en-x-icu");
+insert into by_bytes values ('B'), ('a'), ('Z'), ('c');
+create index on by_bytes (k) where k ~>~ 'a';
+set enable_seqscan = off;
+select * from by_bytes where k ~>~ 'B' order by k;
