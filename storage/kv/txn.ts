@@ -759,12 +759,14 @@ export class KvTxn extends SnapshotHolder implements Txn {
     }
     this.#state = 'committing'
     let stateWritten = 0
+    let hasPassed = false
     const check =
       serial === undefined || !isWriter
         ? undefined
         : (at: Timestamp) => {
             const error = this.#danger(serial, 'commit attempt')
-            if (error === undefined) store.dependencies.committed(serial, at, () => this.#written())
+            hasPassed = error === undefined
+            if (hasPassed) store.dependencies.committed(serial, at, () => this.#written())
             return error
           }
     const spans = hasRemovals ? removals.map(({ span }) => span) : []
@@ -776,6 +778,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const finish = (error: Error | undefined, at: Timestamp): void => {
       if (error !== undefined) {
         store.state.failed(stateWritten)
+        if (hasPassed) store.dependencies.refused(at)
         if (isInDoubt(error)) store.leftInDoubt(this.id)
       } else {
         if (stateWritten > 0) store.state.written(stateWritten)

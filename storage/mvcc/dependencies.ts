@@ -207,6 +207,17 @@ export class Dependencies {
     })
   }
 
+  /**
+   * The log has not taken the commit of that timestamp, and all before it are settled. No snapshot gets that far until another commit
+   * comes, so it must not count as on its way: its own next try would fail on it, and a DEFERRABLE transaction wait for it.
+   */
+  refused(at: Timestamp): void {
+    const latest = this.#visible()
+    if (this.#latest === at) this.#latest = latest
+    this.#committed = this.#committed.map((commit) => (commit.latest === at ? { ...commit, latest } : commit))
+    this.#forget()
+  }
+
   /** It was rolled back, or is known to be safe. */
   ended(txn: SerialTxn): void {
     if (this.#active.has(txn)) this.#leave(txn, false)

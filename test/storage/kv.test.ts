@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, describe, expect, test, vi } from 'vitest'
-import type { Engine } from '../../storage/engine/engine.ts'
+import { type Engine, EngineError } from '../../storage/engine/engine.ts'
 import { type MemoryEngine, openMemoryEngine } from '../../storage/engine/memory.ts'
 import { rowsOf } from '../../storage/engine/page.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
@@ -785,4 +785,38 @@ test("a transaction that is used after its end neither keeps a snapshot nor lose
   expect(kv.watermark()).toBe(reader.snapshot)
   reader.rollback()
   await kv.close()
+})
+
+describe('a SERIALIZABLE commit that the log has refused', () => {
+  /** It has read row 1, which another has overwritten, and has changed row 2. */
+  async function afterRefusal(): Promise<LocalKv> {
+    const engine = openMemoryEngine()
+    const kv = await open(engine, { clock: manualClock() })
+    const [refused, other] = [1, 2].map((pid) => begin(kv, { isolation: 'serializable', pid })) as [Txn, Txn]
+    refused.getMany([row(1), row(2)])
+    write(refused, 2, 'refused')
+    write(other, 1, 'other')
+    await other.commit()
+    vi.spyOn(engine, 'writeThen').mockImplementationOnce((_batch, _durability, done) =>
+      queueMicrotask(() => done(new EngineError('disk-full', 'no room'))),
+    )
+    expect(await reasonOf(refused.commit())).toBe('engine')
+    return kv as LocalKv
+  }
+
+  test('is no conflict for its next try', async () => {
+    const again = begin(await afterRefusal(), { isolation: 'serializable' })
+    again.get(row(2))
+    write(again, 2, 'again')
+    expect(await reasonOf(again.commit())).toBe('none')
+  })
+
+  test('is not waited for by a DEFERRABLE transaction', async () => {
+    const kv = await afterRefusal()
+    const reader = kv.begin({ isolation: 'serializable', readOnly: true, pid: 3, lockTimeoutMs: () => 0 })
+    const waiting = reader.beginSafely()
+    // Such a wait would let no timer run, not even the test's.
+    reader.rollback()
+    expect(waiting).toBe(undefined)
+  })
 })
