@@ -88,6 +88,8 @@ export class Vacuum {
   #discarding: Promise<void> | undefined
   /** By their beginning, spans that VACUUM or a rewriting has cleaned of all that was old then. */
   readonly #clean = new Map<Key, { readonly to: Key; readonly at: Timestamp }>()
+  /** The highest mark for followers: it may not be in the store yet. */
+  #marked = 0
   #cancel: (() => void) | undefined
   #isClosed = false
   cleanings = 0
@@ -182,6 +184,7 @@ export class Vacuum {
     let removed: readonly Removal[] = []
     this.#range.write(
       (batch) => {
+        const sweptUpTo = this.#sweep?.watermark ?? watermark
         removed = this.#removeSpans(batch, watermark)
         try {
           this.#queue.collect(this.#engine, batch, watermark, SLICE_KEYS)
@@ -192,7 +195,7 @@ export class Vacuum {
           this.#schedule(REFUSED_MS)
         }
         worked = batch.count > 0
-        if (worked) this.#mark(batch, watermark)
+        if (worked) this.#mark(batch, Math.max(sweptUpTo, watermark))
       },
       (error) => {
         if (error !== undefined) {
@@ -205,11 +208,15 @@ export class Vacuum {
     )
   }
 
-  /** Tells followers which of their readers would miss something. */
-  #mark(batch: Batch, watermark: Timestamp): void {
+  /**
+   * Tells followers which of their readers would miss something. The watermark falls when a replica's reader counts again, while a
+   * sweep keeps the one that it began with.
+   */
+  #mark(batch: Batch, watermark: number): void {
     if (!this.#range.isReplicated) return
     const before = this.#engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE(0) ?? 0
-    batch.putRaw('state', GARBAGE_MARK, doubleBytes(Math.max(before, watermark)))
+    this.#marked = Math.max(this.#marked, before, watermark)
+    batch.putRaw('state', GARBAGE_MARK, doubleBytes(this.#marked))
   }
 
   /** Without followers the mark is not kept up: whatever was committed so far may go unmarked. */
@@ -378,7 +385,6 @@ export class Vacuum {
   async #collect(sweep: Sweep, told: (reached: Key, removed: number) => void): Promise<number> {
     let purged = 0
     const fill = (batch: Batch) => {
-      const watermark = this.#watermark()
       batch.makesRoom = true
       try {
         for (let pages = 0; pages < COLLECT_PAGES && !sweep.isFinished && !sweep.isDense; pages++)
@@ -387,7 +393,7 @@ export class Vacuum {
         // This may be called in another's turn, who is not to hear of it.
         failure ??= error
       }
-      if (batch.count > 0) this.#mark(batch, watermark)
+      if (batch.count > 0) this.#mark(batch, sweep.watermark)
       if (sweep.reached !== undefined) told(sweep.reached, Math.max(purged, sweep.scouted))
     }
     const writes: Promise<void>[] = []

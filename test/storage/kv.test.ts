@@ -10,7 +10,7 @@ import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Key, logIndex, timestamp } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { int32Key } from '../../storage/keys/encode.ts'
-import { prefixSpan, rowKeyPrefix, sequenceKey, tableSpan } from '../../storage/keys/map.ts'
+import { GARBAGE_MARK, prefixSpan, rowKeyPrefix, sequenceKey, tableSpan } from '../../storage/keys/map.ts'
 import type { BeginOptions, Kv, Span, Txn } from '../../storage/kv/kv.ts'
 import { type KvOptions, type LocalKv, openKv } from '../../storage/kv/open-kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
@@ -819,4 +819,33 @@ describe('a SERIALIZABLE commit that the log has refused', () => {
     reader.rollback()
     expect(waiting).toBe(undefined)
   })
+})
+
+test.each(['VACUUM', 'the background'])('a sweep of %s tells a replica that is back what it removes', async (whose) => {
+  const [engine, clock] = [openMemoryEngine(), manualClock()]
+  const openLog: KvOptions['openLog'] = async (id, machine) =>
+    Object.assign(await openLocalLog(engine)(id, machine), { isReplicated: true })
+  const kv = await open(engine, { clock, openLog })
+  const load = begin(kv)
+  load.put(row(10_000), Buffer.from('old'))
+  const snapshot = await load.commit()
+  // The first slice finds nothing to remove.
+  const change = begin(kv)
+  for (let n = 0; n <= 10_000; n++) write(change, n, 'new')
+  const changed = change.commit()
+  clock.advance(0)
+  const changedAt = await changed
+  const scan = engine.scan.bind(engine)
+  engine.scan = (options) => {
+    kv.oldestElsewhere = () => snapshot
+    return scan(options)
+  }
+  const collected = whose === 'VACUUM' ? kv.collectGarbage(SPAN) : undefined
+  while (engine.get(row(10_000), snapshot) !== undefined) {
+    clock.advance(whose === 'VACUUM' ? 0 : 200)
+    await sleep(1)
+  }
+  clock.advance(0)
+  await collected
+  expect(engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE()).toBeGreaterThanOrEqual(changedAt)
 })
