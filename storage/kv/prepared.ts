@@ -38,9 +38,21 @@ export interface PreparedTxn extends Pick<HeldLocks, 'objects'> {
   readonly txn: Txn
 }
 
+/** Where it fails, the transaction has to be rolled back. */
 export async function writeRecord(kv: Kv, txn: Txn, name: string, about: string, locks: HeldLocks): Promise<void> {
   const record = kv.begin(OPTIONS)
   record.beginStatement()
+  try {
+    // Either may run out of memory: nothing must fail once the record is stored.
+    for (const key of putRecord(record, txn, name, { about, ...locks })) txn.remove(key)
+    await record.commit()
+  } finally {
+    record.rollback()
+  }
+}
+
+/** Gives the keys of its parts. */
+function putRecord(record: Txn, txn: Txn, name: string, head: Head): readonly Key[] {
   const keys: Key[] = []
   const put = (part: Uint8Array): void => {
     const key = preparedKey(name, keys.length)
@@ -48,7 +60,6 @@ export async function writeRecord(kv: Kv, txn: Txn, name: string, about: string,
     record.put(key, part)
     keys.push(key)
   }
-  const head: Head = { about, ...locks }
   put(Buffer.from(JSON.stringify(head)))
   let part: Buffer[] = []
   let bytes = 0
@@ -67,8 +78,7 @@ export async function writeRecord(kv: Kv, txn: Txn, name: string, about: string,
     if (bytes >= PART_BYTES) finishPart()
   })
   finishPart()
-  await record.commit()
-  for (const key of keys) txn.remove(key)
+  return keys
 }
 
 /** In a commit of its own: if that fails, the transaction is still prepared. */

@@ -849,3 +849,17 @@ test.each(['VACUUM', 'the background'])('a sweep of %s tells a replica that is b
   await collected
   expect(engine.getRaw('state', GARBAGE_MARK)?.readDoubleLE()).toBeGreaterThanOrEqual(changedAt)
 })
+
+test.each([
+  ['its record', 1, 30_000],
+  ["its record's removal", 2, 15_000],
+])('a transaction that has no room for %s is not prepared, and leaves nothing behind', async (_, times, bytes) => {
+  const kv = await open(openMemoryEngine(), { txnBytesMax: 30_020 })
+  const large = begin(kv)
+  for (let n = 0; n < times; n++) large.put(row(1), Buffer.alloc(bytes - 10, 1))
+  expect(await reasonOf(kv.prepare(large, 'name', ''))).toBe('too-large')
+  large.rollback()
+  expect(kv.locks()).toEqual([])
+  expect(kv.preparedRecords().size).toBe(0)
+  await kv.close()
+})
