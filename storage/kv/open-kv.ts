@@ -413,7 +413,7 @@ export class LocalKv implements Kv {
 
   async prepare(txn: Txn, name: string, about: string): Promise<void> {
     invariant(txn instanceof KvTxn, 'the transaction is of another kv')
-    await writeRecord(this, txn, name, about, txn.heldLocks())
+    await writeRecord(this, txn, name, about, txn.heldLocks(), txn.moved())
     txn.leaveSession()
   }
 
@@ -433,7 +433,11 @@ export class LocalKv implements Kv {
       (txn, row, strength) =>
         this.lockTables.rows.acquire((txn as KvTxn).owner, row, STRENGTH_NUMBER[strength], 'nowait') === 'granted',
     )
-    for (const { txn } of found) (txn as KvTxn).leaveSession()
+    for (const { txn, moved } of found) {
+      invariant(txn instanceof KvTxn, 'a transaction of this store')
+      txn.recordedMoves = moved
+      txn.leaveSession()
+    }
     return found
   }
 

@@ -2,7 +2,7 @@
  * Prepared transactions (two-phase commit): what one has written and locked is put into the store, so that it can commit whatever
  * happens to the process, and keeps its locks until it does.
  *
- *     prepare      record: locks, then writes in parts      a commit of its own
+ *     prepare      record: locks and moves, then writes     a commit of its own
  *                  the transaction takes the removal of the record among its writes, and lets go of its snapshot
  *     commit       its writes and the removal in one batch
  *     give up      the removal alone
@@ -13,12 +13,15 @@ import type { Key } from '../keys/brand.ts'
 import { invariant } from '../keys/invariant.ts'
 import { FIRST_KEY, LAST_KEY, PREPARED, preparedKey } from '../keys/map.ts'
 import type { LockStrength, TableLockMode } from '../mvcc/lock-modes.ts'
+import { type ListedMoves, listMoves, type Moved, movedOf } from '../mvcc/own-moves.ts'
 import type { BeginOptions, Kv, LockTarget, Txn } from './kv.ts'
 
 /** A part ends with the write that goes beyond. */
 const PART_BYTES = 1 << 20
 const REMOVAL = 0xffff_ffff
 const PAGE_ROWS = 16
+/** They lie in the head, where earlier releases pass over them, and that is read whole. */
+const RECORDED_MOVES_MAX = 16_384
 
 /** Of no session. */
 const OPTIONS: BeginOptions = { isolation: 'read-committed', readOnly: false, pid: 0, lockTimeoutMs: () => 0 }
@@ -30,21 +33,32 @@ export interface HeldLocks {
 interface Head extends HeldLocks {
   /** What the caller wants to know of it after a start. */
   readonly about: string
+  /** For those who wait for its rows (../mvcc/moves.ts). */
+  readonly moves?: ListedMoves | undefined
 }
 
 export interface PreparedTxn extends Pick<HeldLocks, 'objects'> {
   readonly name: string
   readonly about: string
   readonly txn: Txn
+  readonly moved: Moved | undefined
 }
 
 /** Where it fails, the transaction has to be rolled back. */
-export async function writeRecord(kv: Kv, txn: Txn, name: string, about: string, locks: HeldLocks): Promise<void> {
+export async function writeRecord(
+  kv: Kv,
+  txn: Txn,
+  name: string,
+  about: string,
+  locks: HeldLocks,
+  moved: Moved | undefined,
+): Promise<void> {
+  const moves = moved && listMoves(moved, RECORDED_MOVES_MAX)
   const record = kv.begin(OPTIONS)
   record.beginStatement()
   try {
     // Either may run out of memory: nothing must fail once the record is stored.
-    for (const key of putRecord(record, txn, name, { about, ...locks })) txn.remove(key)
+    for (const key of putRecord(record, txn, name, { about, ...locks, moves })) txn.remove(key)
     await record.commit()
   } finally {
     record.rollback()
@@ -98,12 +112,13 @@ type HoldRow = (txn: Txn, key: Key, strength: LockStrength) => boolean
 /** Before anybody else takes locks. */
 export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
   const found = new Map<string, PreparedTxn & { readonly locked: ReadonlySet<Key> }>()
-  for (const [name, { about, rows, objects }] of readHeads(kv)) {
+  for (const [name, { about, rows, objects, moves }] of readHeads(kv)) {
     const txn = kv.begin(OPTIONS)
     txn.beginStatement()
     for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
     for (const [key, strength] of rows) take(holdRow(txn, key, strength))
-    found.set(name, { name, about, txn, objects, locked: new Set(rows.map(([key]) => key)) })
+    const moved = moves && movedOf(moves)
+    found.set(name, { name, about, txn, moved, objects, locked: new Set(rows.map(([key]) => key)) })
   }
   eachPart(kv, (name, key, part) => {
     const { txn, locked } = found.get(name)!

@@ -18,7 +18,7 @@ import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
 import { tableOf } from '../mvcc/moves.ts'
-import { OTHER_PARTITION, OwnMoves } from '../mvcc/own-moves.ts'
+import { type Moved, OTHER_PARTITION, OwnMoves } from '../mvcc/own-moves.ts'
 import { foundIn, MergedPage, OWN_WRITE, scanWithOwnWrites } from '../mvcc/own-writes.ts'
 import type { Reads } from '../mvcc/reads.ts'
 import { SnapshotHolder } from '../mvcc/snapshots.ts'
@@ -86,6 +86,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #replaced: Map<Key, Timestamp> | undefined
   #removals: ScheduledRemoval[] | undefined
   #moves: OwnMoves | undefined
+  /** Of a prepared one that was read from its record. */
+  recordedMoves: Moved | undefined
   /** Undefined until so many rows are locked that the buffered writes stand for the locks. */
   #bulk: BulkLocks | undefined
   /** So many changes of unversioned state have to be durable before anyone hears that it committed. */
@@ -790,7 +792,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)
         if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at, this.#replaced)
         store.committed(this.id, at)
-        if (this.#moves !== undefined || this.#vacated !== undefined) this.#publishMoves(at)
+        if ((this.#moves ?? this.recordedMoves) !== undefined || this.#vacated !== undefined) this.#publishMoves(at)
       }
       // A prepared one has promised to commit: it keeps its writes and locks for the next try.
       if (this.#isPrepared && error !== undefined && !isInDoubt(error)) this.#state = 'active'
@@ -807,9 +809,14 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const watermark = this.#store.watermark()
     if (at > watermark) {
       for (const table of this.#vacated ?? []) moves.vacated.note(table, at)
-      if (this.#moves !== undefined) moves.add(at, this.#moves.whole())
+      const moved = this.moved()
+      if (moved !== undefined) moves.add(at, moved)
     }
     moves.trim(watermark)
+  }
+
+  moved(): Moved | undefined {
+    return this.#moves?.whole() ?? this.recordedMoves
   }
 
   heldLocks(): HeldLocks {

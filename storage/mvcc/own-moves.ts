@@ -13,6 +13,24 @@ export interface Moved {
   readonly replaced: WriteBuffer | undefined
 }
 
+/** The same as plain data: a row's key before, and after unless it is gone. */
+export type ListedMoves = readonly (readonly [from: Key, to?: Key])[]
+
+/** Of so many rows at most. */
+export function listMoves({ places, replaced }: Moved, most: number): ListedMoves {
+  const listed: ListedMoves[number][] = []
+  for (const [from, to] of places)
+    if (listed.length < most && replaced?.has(from) !== true) listed.push(to === undefined ? [from] : [from, to])
+  for (const { entries } of replaced?.leaves() ?? [])
+    for (const entry of entries.subarray(0, most - listed.length)) listed.push([replaced!.keyOf(entry)])
+  return listed
+}
+
+export const movedOf = (listed: ListedMoves): Moved => ({
+  places: new Map(listed.map(([from, to]) => [from, to])),
+  replaced: undefined,
+})
+
 /** Beyond so many, replaced rows are kept outside the heap: a whole table may be deleted and loaded again. */
 const LISTED_MAX = 256
 

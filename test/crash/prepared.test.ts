@@ -129,3 +129,17 @@ test('its name may be empty', { timeout: 300_000 }, async () => {
   await second.query(`COMMIT PREPARED ''`)
   expect(await rows(second, 'TABLE nameless')).toEqual([[1]])
 })
+
+test('who waits for it after a start follows the rows that it has given other keys', { timeout: 300_000 }, async () => {
+  const first = await connect()
+  await first.query(
+    'CREATE TABLE moved (id int PRIMARY KEY, n int); INSERT INTO moved SELECT generate_series(1, 300), 0',
+  )
+  await first.query(`BEGIN; UPDATE moved SET id = -1 WHERE id = 1; DELETE FROM moved WHERE id > 1;
+    INSERT INTO moved SELECT generate_series(2, 300), 0; PREPARE TRANSACTION 'moves'`)
+  const client = await restart()
+  const waiting = rows(await connect(), 'UPDATE moved SET n = n + 1 RETURNING id')
+  await expect.poll(() => rows(client, 'SELECT FROM pg_locks WHERE NOT granted')).not.toEqual([])
+  await client.query(`COMMIT PREPARED 'moves'`)
+  expect(await waiting).toEqual([[-1]])
+})
