@@ -1,10 +1,12 @@
 /** Vector indexes through SQL: what is built, what follows changes, what is left after DDL, checkpoints, restarts. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterEach, expect, test } from 'vitest'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
 import { openGraphs } from '../../sql/vector/graphs.ts'
+import { Backlog } from '../../sql/vector/live/backlog.ts'
 import { type Database, openDatabaseOver } from './database.ts'
 
 let database: Database | undefined
@@ -406,4 +408,28 @@ test('ALTER refuses what would leave an index without a graph', async () => {
   await db.run('alter index h set (ef_construction = 80)')
   await db.reopen()
   await expect.poll(() => db.rows('select state from alopex_vector_indexes')).toEqual([['ready'], ['ready']])
+})
+
+test('a crash after one transaction has built an index and then changed its vectors leaves no links of the old ones', async () => {
+  const [path, atCrash] = [folder(), folder()]
+  const db = (database = await openDatabaseOver({ vectorFolder: path }))
+  await db.run('create table t (id int primary key, v vector(3))')
+  await db.run(`insert into t select g, '[1,1,1]' from generate_series(1, 2500) g`)
+  // As long as a large commit takes.
+  const slow = vi.spyOn(Backlog.prototype, 'drain').mockImplementationOnce(async function (this: Backlog, ...args) {
+    for (let i = 0; i < 100 && !readdirSync(path).some((file) => file.endsWith('.graph')); i++) await sleep(10)
+    cpSync(path, atCrash, { recursive: true })
+    await this.drain(...args)
+  })
+  onTestFinished(() => slow.mockRestore())
+  await db.run('create index i on t using hnsw (v vector_l2_ops); update t set v = array[id, 0, 0]')
+  await slow.mock.results[0]!.value
+  await expect.poll(() => readdirSync(path)).not.toEqual([])
+  await db.stop()
+  rmSync(path, { recursive: true })
+  cpSync(atCrash, path, { recursive: true })
+  await db.start()
+  await db.ready()
+  await db.run('set enable_seqscan = off; set hnsw.ef_search = 200')
+  expect(await db.rows(`select id from t order by v <-> '[700,0,0]' limit 1`)).toEqual([['700']])
 })

@@ -172,7 +172,7 @@ export class LiveIndex implements VectorIndex {
     if (this.#state === 'loading' && this.#loader === undefined) return
     try {
       if (this.#state === 'pending') this.#adopt(at, changes)
-      else if (this.#backlog.takes(at, changes)) this.#drain()
+      else if (this.#backlog.takes(at, changes)) void this.#drain()
       else changes.each((key, value) => this.#changed(at, key.slice(this.prefix.length), value))
       this.#linker.want()
     } catch (error) {
@@ -182,7 +182,7 @@ export class LiveIndex implements VectorIndex {
   }
 
   /** What waits while entries are read is applied to them afterwards. */
-  #drain(): void {
+  async #drain(): Promise<void> {
     if (this.#state !== 'ready') return
     const apply = (at: Timestamp, key: string, value: Uint8Array | undefined) =>
       this.#apply(at, key.slice(this.prefix.length), value)
@@ -190,7 +190,7 @@ export class LiveIndex implements VectorIndex {
       this.#linker.want()
       return !this.#closed()
     }
-    this.#backlog.drain(apply, sliced).catch((error: unknown) => this.#failed(error))
+    await this.#backlog.drain(apply, sliced).catch((error: unknown) => this.#failed(error))
   }
 
   /** A change that may be known: the entry was read from the store, or by the transaction that has built the index. */
@@ -212,13 +212,14 @@ export class LiveIndex implements VectorIndex {
     const { graph } = this.#slots
     this.#since = at
     this.#state = 'ready'
+    let draining: Promise<void> | undefined
     if (this.#mark === undefined || !changes.isAsAt(this.#mark)) {
       if (changes.most <= ADOPTED_AT_ONCE)
         changes.each((key, value) => this.#apply(at, key.slice(this.prefix.length), value))
-      else if (this.#backlog.takes(at, changes)) this.#drain()
+      else if (this.#backlog.takes(at, changes)) draining = this.#drain()
     }
     this.#changes = graph.slots
-    this.#stamping = this.#stamp(this.#slots, at).finally(() => {
+    this.#stamping = this.#stamp(this.#slots, at, draining).finally(() => {
       this.#stamping = undefined
       this.#wantCheckpoint()
     })
@@ -226,7 +227,9 @@ export class LiveIndex implements VectorIndex {
   }
 
   /** Slots of the transaction that has built them are of its commit: a checkpoint's are known by that. */
-  async #stamp({ graph, keys }: Slots, at: Timestamp): Promise<void> {
+  async #stamp({ graph, keys }: Slots, at: Timestamp, draining: Promise<void> | undefined): Promise<void> {
+    // Those that it has overwritten must be dead first, or a restart would put the new vectors under the old ones' links.
+    await draining
     const slices = new Slices()
     for (let slot = 0, count = graph.slots; slot < count; slot++) {
       if (keys.has(slot) && graph.created(slot) === BUILT) graph.setCreated(slot, at)
@@ -287,7 +290,7 @@ export class LiveIndex implements VectorIndex {
     this.#reading = this.#read()
     await this.#reading
     if (this.#state !== 'ready') return
-    this.#drain()
+    void this.#drain()
     if (this.#slots.tail > 0) await this.#linker.all()
     if (this.#closed()) return
     this.#measureIfGrown()
