@@ -433,3 +433,15 @@ test('a crash after one transaction has built an index and then changed its vect
   await db.run('set enable_seqscan = off; set hnsw.ef_search = 200')
   expect(await db.rows(`select id from t order by v <-> '[700,0,0]' limit 1`)).toEqual([['700']])
 })
+
+test('deleted sparse vectors are cleared away however long they are, by VACUUM and unasked', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run('create table t (id int primary key, v sparsevec(1000))')
+  await db.run(`insert into t select g, array_fill(g, '{1000}')::vector::sparsevec from generate_series(1, 80) g`)
+  await db.run('create index i on t using hnsw (v sparsevec_l2_ops) with (m = 2, ef_construction = 4)')
+  await db.run('delete from t where id > 70')
+  await db.run('vacuum t')
+  expect(db.indexes()[0]!.status).toMatchObject({ entries: 70, dead: 0 })
+  await db.run('delete from t where id > 40')
+  await expect.poll(() => db.indexes()[0]!.status).toMatchObject({ entries: 40, dead: 0 })
+})

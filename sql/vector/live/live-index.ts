@@ -51,7 +51,7 @@ import { inSpareTime } from './spare-time.ts'
 
 /** A transaction that has gone on writing to the index it has built: so many entries are looked at in its commit. */
 const ADOPTED_AT_ONCE = 4096
-/** A graph is built anew when this share of its slots is dead. */
+/** A graph is built anew when this share of its vectors is dead. Not of its slots: a sparse vector may take many. */
 const DEAD_SHARE = 0.22
 const VACUUM_DEAD_SHARE = 0.05
 const REBUILD_SLOTS_MIN = 1000
@@ -416,8 +416,8 @@ export class LiveIndex implements VectorIndex {
   // ---- many dead slots
 
   #wantMaintenance(): void {
-    const { graph, dead } = this.#slots
-    if (graph.slots >= REBUILD_SLOTS_MIN && dead > Math.max(graph.slots * DEAD_SHARE, this.#deadBorne))
+    const { graph, keys, dead } = this.#slots
+    if (graph.slots >= REBUILD_SLOTS_MIN && dead > Math.max(keys.named * DEAD_SHARE, this.#deadBorne))
       this.#rebuilt().catch((error: unknown) =>
         this.#options.warn(`index "${this.spec.name}" could not be built anew`, { err: error }),
       )
@@ -426,8 +426,8 @@ export class LiveIndex implements VectorIndex {
 
   /** VACUUM: a smaller share of dead slots is reason enough. */
   async vacuum(): Promise<void> {
-    const { graph, dead } = this.#slots
-    if (this.#state === 'ready' && dead > graph.slots * VACUUM_DEAD_SHARE) await this.#rebuilt()
+    const { keys, dead } = this.#slots
+    if (this.#state === 'ready' && dead > keys.named * VACUUM_DEAD_SHARE) await this.#rebuilt()
   }
 
   /** Once at a time. */
