@@ -445,3 +445,15 @@ test('deleted sparse vectors are cleared away however long they are, by VACUUM a
   await db.run('delete from t where id > 40')
   await expect.poll(() => db.indexes()[0]!.status).toMatchObject({ entries: 40, dead: 0 })
 })
+
+test('a graph that is still quantized after ALTER INDEX misses no row within a distance', async () => {
+  const db = (database = await openDatabaseOver())
+  await db.run('create table t (id int primary key, v vector(3))')
+  await db.run('insert into t select g, array[g, 1, 1] from generate_series(1, 300) g')
+  await db.run('create index i on t using hnsw (v vector_l2_ops) with (quantization = bit)')
+  await db.run('set enable_seqscan = off; set hnsw.ef_search = 40')
+  const within = `select id from t where v <-> '[150.1,1,1]' < 1 order by v <-> '[150.1,1,1]' limit 10`
+  expect(await db.rows(within)).toEqual([['150'], ['151']])
+  await db.run('alter index i reset (quantization)')
+  expect(await db.rows(within)).toEqual([['150'], ['151']])
+})

@@ -228,7 +228,8 @@ function* searched(
   const found = new Nearest(distanceAt)
   const vectorOf = site.value.bind(x)
   const holds = site.within.bind(x)
-  const isRough = spec.quantization !== 'none'
+  // Not the catalog's: after ALTER INDEX the graph is still as it was made.
+  const isRough = index.spec.quantization !== 'none'
   const relaxed =
     (spec.method === 'hnsw' ? x.vectorSettings.iterativeScan : x.vectorSettings.ivfflatIterativeScan) ===
     'relaxed_order'
