@@ -74,6 +74,8 @@ export class TenantIndex extends EntriesIndex {
     const { check } = options
     const counts = new Map<string, number>()
     this.#entries = await this.#read(txn.scanNewest(prefixSpan(this.spec.prefix)), counts, check)
+    // Cancelled meanwhile: nobody would close the graphs.
+    if (this.#isClosed) return
     let bytes = 0
     for (const [tenant, count] of counts) {
       if (count < GRAPH_FROM) continue
