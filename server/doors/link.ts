@@ -40,7 +40,7 @@ export interface Reader {
   columns(columns: readonly Column[]): void
   /** From `at` on, each column's length (int32, -1: NULL) and text. The bytes are valid during the call only. */
   row(bytes: Buffer, at: number): void
-  /** A promise: the statement waits for it. */
+  /** Asked while more rows may come. A promise: the statement waits for it. */
   flow?(): Promise<void> | undefined
 }
 
@@ -242,6 +242,8 @@ export class Link {
         else this.#message(bytes[at]!, bytes, at + 5, end)
         at = end
       }
+      // After the last row comes the commit, which a reader that gives up could no longer prevent.
+      if (this.#awaited?.until !== 'complete') return undefined
       return this.#reader.flow?.()?.catch((error: unknown) => this.#refuse(error))
     } catch (error) {
       this.#refuse(error)
