@@ -312,3 +312,15 @@ test('empty and NULL lists keep their places, in pages of the second version and
   const { rows } = await db.pool.query('TABLE t')
   expect(rows.map(({ x }) => x)).toEqual([[{ a: 1 }], [], null, [{ a: 2 }], { a: null, b: null }])
 })
+
+test('values that go by their text do not depend on how the session prints', async () => {
+  const [db, file] = [await open(), temporaryFile()]
+  await db.query(`CREATE DOMAIN measure AS float8; CREATE DOMAIN moments AS timestamptz[];
+    CREATE TABLE t (at timestamptz(3), ats moments, size measure, sizes jsonb);
+    COPY (SELECT at, ARRAY[at] AS ats, size, ARRAY[size] AS sizes
+      FROM (VALUES (timestamptz '2024-01-02 00:00Z', float8 '0.30000000000000004')) v (at, size)) TO '${file}' (FORMAT parquet);
+    SET LOCAL DateStyle = SQL; SET LOCAL TimeZone = 'Asia/Shanghai'; SET LOCAL extra_float_digits = 0;
+    COPY t FROM '${file}' (FORMAT parquet)`)
+  const at = new Date('2024-01-02T00:00Z')
+  expect(await db.query('TABLE t')).toEqual([{ at, ats: [at], size: 0.1 + 0.2, sizes: [0.1 + 0.2] }])
+})

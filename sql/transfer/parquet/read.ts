@@ -217,6 +217,7 @@ function checkNames(table: string, columns: readonly CopyColumn[], names: readon
 function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeContext): (raw: unknown) => Value {
   const isNull = (raw: unknown): raw is null | undefined => raw === null || raw === undefined
   const read = natural.value as (raw: unknown) => Value
+  const exact = printingExactly(context)
   const orNull =
     (take: (raw: unknown) => Value) =>
     (raw: unknown): Value => {
@@ -229,7 +230,7 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
     const isSame = natural.type === type.oid && type.oid !== OID.json && (typmod === -1 || typmod === natural.typmod)
     if (isSame || (natural.type === OID.text && type.oid === OID.varchar && typmod === -1)) return orNull(read)
     const from = context.type(natural.type)
-    return orNull((raw) => type.input(from.output(read(raw), context), typmod, context))
+    return orNull((raw) => type.input(from.output(read(raw), exact), typmod, context))
   }
   const elements = (raw: unknown): unknown[] => Array.from(raw as ArrayLike<unknown>)
   if (type.oid === OID.vector && natural.type === OID.float4)
@@ -248,11 +249,18 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
     )
     return orNull((raw) => ArrayValue.of(elements(raw).map(inner)))
   }
-  const textOf = listWriter(context.type(natural.type), type, context)
+  const textOf = listWriter(context.type(natural.type), type, exact)
   return orNull((raw) =>
     type.input(textOf(elements(raw).map((each) => (isNull(each) ? null : read(each)))), typmod, context),
   )
 }
+
+/** A session may print floats rounded, and zones by letters that are read as others: China's CST as Chicago's. */
+const printingExactly = (context: TypeContext): TypeContext => ({
+  type: (of) => context.type(of),
+  settings: { ...context.settings, dateStyle: 'ISO', extraFloatDigits: 1 },
+  transactionTimestamp: context.transactionTimestamp,
+})
 
 /** A list as the type `to` reads it: JSON, a vector, or else the text of an array. */
 function listWriter(from: Type, to: Type, context: TypeContext): (values: readonly Value[]) => string {
