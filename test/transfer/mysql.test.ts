@@ -428,3 +428,24 @@ test("an enum does not take a table's name, or another enum's", async () => {
   expect(left).toEqual([])
   expect(await answer('(SELECT * FROM sale, sale_kind)')).toBe('(a,b,c)')
 })
+
+test('a DELIMITER line is read whole where a piece of the file ends in it', async () => {
+  const head = 'CREATE TABLE t (a int);\nDELIMITER ;'.padStart(4 << 20)
+  const { answer } = await loadText(`${head};
+    CREATE PROCEDURE p() BEGIN SET @a = 1; INSERT INTO t VALUES (666); END ;;
+    DELIMITER ;
+    INSERT INTO t VALUES (1);`)
+  expect(await answer('t')).toBe('(1)')
+})
+
+test.each([
+  ['LOCK TABLES `t` WRITE; INSERT INTO t VALUES (1);', true],
+  ['INSERT INTO t VALUES\n(1),\n', true],
+  ['INSERT INTO t VALUES (1); INSERT INTO t VALUES\n', true],
+  ['LOCK TABLES `t` WRITE; INSERT INTO t VALUES (1); UNLOCK TABLES;', false],
+  ['INSERT INTO t VALUES (1)', false],
+])('a dump that is cut off among its rows is told: %j', async (rows, isCut) => {
+  const { loaded, answer } = await loadText(`CREATE TABLE t (a int); ${rows}`)
+  expect(loaded.left).toMatchObject(isCut ? [{ reason: expect.stringContaining('cut off'), isData: true }] : [])
+  expect(await answer('t')).toBe('(1)')
+})

@@ -274,13 +274,22 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const views = new Map<string, DumpStatement>()
   const renamed = new RenamedColumns()
   const names = new DumpNames(await databaseOf(path))
+  // mysqldump locks each table around its rows.
+  let lockLine: number | undefined
+  let unfinishedLine: number | undefined
   for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
     const statement = renamed.rewrite(opened(text), line)
     for (const name of names.follow(statement, line)) {
       tables.delete(name)
       views.delete(name)
     }
-    if (INSERT.test(text)) continue
+    const head = INSERT.exec(text)?.[0]
+    if (head !== undefined) {
+      if (text === head || text.endsWith(',')) unfinishedLine ??= line
+      continue
+    }
+    if (/^LOCK\b/i.test(statement)) lockLine = line
+    else if (/^UNLOCK\b/i.test(statement)) lockLine = undefined
     if (OTHER_STRINGS.test(statement))
       left.push({ line, reason: `${statement.slice(0, 60)}: strings are read as UTF-8, with backslash escapes` })
     zone.follow(statement)
@@ -310,6 +319,9 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       left.push({ line, reason: `not understood: ${(error as Error).message.split('\n')[0]!.slice(0, 200)}` })
     }
   }
+  const cutLine = unfinishedLine ?? lockLine
+  if (cutLine !== undefined)
+    left.push({ line: cutLine, reason: 'the dump is cut off among the rows that begin here', isData: true })
   for (const { table } of tables.values())
     for (const column of table.columns) if (column.isCounter) counters.add(`${table.name}.${column.name}`)
   for (const [old, { name, line }] of renamed.names)

@@ -44,7 +44,8 @@ class Cutter {
     for (;;) {
       all = this.#skip(all)
       const said = DELIMITER_LINE.exec(all)
-      if (said !== null && (isLast || said[0].endsWith('\n'))) {
+      if (said !== null) {
+        if (!isLast && !said[0].endsWith('\n')) break
         this.#delimiter = said[1]!
         all = this.#past(all, said[0].length)
         continue
