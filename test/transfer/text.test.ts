@@ -371,3 +371,16 @@ test.each([
   const { rows } = await load(`born;visits\n${plain};{02/03/2024}\n`, told, table)
   expect(rows).toEqual([expect.stringContaining(`{${inArray}}`)])
 })
+
+test('dates with points begin with the month where the user says so, unless their column shows otherwise', async () => {
+  const text = 'a,b\n01.02.2024,01.02.2024\n03.04.2024,31.12.2024\n'
+  expect((await load(text, { days: 'mdy' })).rows).toEqual(['(2024-01-02,2024-02-01)', '(2024-03-04,2024-12-31)'])
+  expect((await load('a,b\n01.02.2024,12/31/2024\n')).rows).toEqual(['(2024-02-01,2024-12-31)'])
+})
+
+test('cells do not go into another column whose name differs only in its signs', async () => {
+  const table = 'CREATE TABLE people (id int, "Price $" int, "Price €" int)'
+  for (const header of ['id, Price €', 'id,PRICE €'])
+    expect((await load(`${header}\n1, 5\n`, {}, table)).rows).toEqual(['(1,,5)'])
+  await expect(load('id,Price (€)\n1,5\n', {}, table)).rejects.toThrow('may be "Price $" or "Price €"')
+})

@@ -85,13 +85,12 @@ export interface Moment {
   readonly kind: 'date' | 'timestamp' | 'timestamptz'
 }
 
-/** undefined: it is no date, or none that begins so. */
-export function momentOf(cell: string, days: DayOrder): Moment | undefined {
+/** undefined: it is no date, or none that begins so. With points the day comes first nearly wherever they are in use. */
+export function momentOf(cell: string, days: DayOrder, daysWithPoints: DayOrder = 'dmy'): Moment | undefined {
   const text = narrowed(cell).trim()
   const last = YEAR_LAST.exec(text)?.groups
   if (last !== undefined) {
-    // With points the day comes first wherever they are in use.
-    const isDayFirst = days === 'dmy' || last.mark === '.'
+    const isDayFirst = (last.mark === '.' ? daysWithPoints : days) === 'dmy'
     const [day, month] = isDayFirst ? [last.first!, last.second_part!] : [last.second_part!, last.first!]
     return momentFrom(last, Number(day), Number(month))
   }

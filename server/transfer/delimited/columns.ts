@@ -42,6 +42,7 @@ const CODE = /^\d+(?:e\d+)?$/i
 const VERSION = /^[1-9]\d*\.[1-9]\d*\.[1-9]\d*$/
 /** With points and a short year, a day or month nearly always has two digits. */
 const UNLIKE_DATE = /^(?:\d\.\d\d?|\d\d\.\d)\.\d\d$/
+const DAY_BEFORE_POINT = /^\s*(?:1[3-9]|[23]\d)\./
 const DATE_NAME = /(?:^|_)(?:date|day|dato|data|fecha)(?:_|$)|datum|birth|geburt|_(?:at|on|am)$/
 const VERSION_NAME = /(?:^|_)version$/
 
@@ -51,6 +52,8 @@ class ColumnStudy {
   readonly doubtful: { number?: Cell; date?: Cell } = {}
   cells = 0
   slip: Cell | undefined
+  /** One of its dates has points and cannot begin with the month. */
+  showsDayBeforePoint = false
   #isWhole = true
   #isLong = false
   /** Nan is also a name. */
@@ -97,6 +100,7 @@ class ColumnStudy {
     const dmy = this.#moment(text, 'dmy')
     const mdy = this.#moment(text, 'mdy')
     if (dmy !== undefined && mdy !== undefined && dmy !== mdy) this.doubtful.date ??= { text, line }
+    this.showsDayBeforePoint ||= dmy !== undefined && DAY_BEFORE_POINT.test(text)
     if (this.possible.has('boolean') && truthOf(text) === undefined) this.possible.delete('boolean')
     if (this.possible.size > 0) this.#agreed++
     else if (this.#agreed >= AGREEING) this.slip = { text, line }
@@ -182,6 +186,11 @@ export class TableStudy {
       decimal: told.decimal ?? this.#settle('point', 'comma', '.', ',', separator === ',' ? '.' : undefined),
       days: told.days ?? this.#settle('dmy', 'mdy', 'dmy', 'mdy', undefined),
     }
+  }
+
+  /** By column. Only the user's word puts the month first in 01.02.2024; other columns' slashes do not. */
+  daysWithPoints({ days = 'dmy' }: Partial<Conventions>): readonly DayOrder[] {
+    return this.#columns.map((column) => (column.showsDayBeforePoint ? 'dmy' : days))
   }
 
   /** Whether its dates tell their order. */

@@ -14,7 +14,7 @@ import { literal, nameOf, quoted } from '../formats.ts'
 import type { Progress } from '../progress.ts'
 import { tableCalled } from '../table-names.ts'
 import { underUsersPath } from '../users-path.ts'
-import { type Conventions, isNothing, momentOf, NULL_MARK, numberOf, truthOf } from './cells.ts'
+import { type Conventions, type DayOrder, isNothing, momentOf, NULL_MARK, numberOf, truthOf } from './cells.ts'
 import { type FoundColumn, TableStudy } from './columns.ts'
 import { encodingOf, textOf } from './decode.ts'
 import { isBlank, isFence, type Layout, layoutOf } from './layout.ts'
@@ -33,6 +33,8 @@ export interface Understood {
   readonly conventions: Conventions
   /** Their order of days was told or shown, and is no mere default. */
   readonly knowsDays: boolean
+  /** By column: the order in dates like 01.02.2024. */
+  readonly daysWithPoints: readonly DayOrder[]
   readonly columns: readonly (FoundColumn & { readonly name: string })[]
   readonly rows: number
   readonly first: readonly (readonly string[])[]
@@ -105,6 +107,7 @@ export async function understand(
     layout,
     conventions: study.conventions(layout.separator, told),
     knowsDays: told.days !== undefined || study.showsDays,
+    daysWithPoints: study.daysWithPoints(told),
     columns: study.found(names, told).map((column, i) => ({ ...column, name: names[i]! })),
     rows,
     first,
@@ -187,6 +190,17 @@ function columnNames({ header, width }: Layout): string[] {
     return free
   })
 }
+/** `id` and `_id`, or `Price $` and `Price €`, have one plain name: then the spelling has to tell. */
+function namedAlike(present: readonly TargetColumn[], plain: string, written: string): TargetColumn | undefined {
+  const alike = present.filter(({ name }) => sqlName(name) === plain)
+  if (alike.length <= 1) return alike[0]
+  const found =
+    alike.find(({ name }) => name === written) ?? alike.find(({ name }) => name.toLowerCase() === written.toLowerCase())
+  if (found !== undefined) return found
+  throw new ConfigError(
+    `the column "${written}" may be ${alike.map(({ name }) => quoted(name)).join(' or ')}: spell it as the table does`,
+  )
+}
 /** A table's own `"XMin"` or `xmin_` takes a file's `xmin`. */
 const namedLikeSystemColumn = (present: readonly TargetColumn[], field: string): TargetColumn | undefined =>
   isSystemName(sqlName(field)) ? present.find(({ name }) => sqlName(name) === sqlName(field)) : undefined
@@ -208,13 +222,17 @@ type Convert = (cell: string) => string | undefined
 function conversion(
   type: string,
   { decimal, days }: Conventions,
+  daysWithPoints: DayOrder,
 ): { readonly take: Convert; readonly what: string } | undefined {
   if (type.endsWith(']')) return undefined
   if (/^(smallint|integer|bigint)\b/.test(type))
     return { take: (cell) => numberOf(cell, decimal)?.replace(ZERO_FRACTION, ''), what: 'number' }
   if (/^(numeric|real|double)\b/.test(type)) return { take: (cell) => numberOf(cell, decimal), what: 'number' }
   if (/^(date|timestamp)\b/.test(type))
-    return { take: (cell) => momentOf(cell, days)?.text ?? PRINTED_MOMENT.exec(cell)?.[0], what: 'date' }
+    return {
+      take: (cell) => momentOf(cell, days, daysWithPoints)?.text ?? PRINTED_MOMENT.exec(cell)?.[0],
+      what: 'date',
+    }
   if (type === 'boolean')
     return {
       take: (cell) => truthOf(cell) ?? /^[01tfyn]$/i.exec(cell.trim())?.[0],
@@ -224,10 +242,14 @@ function conversion(
 }
 
 /** Domains and money are read in the file's style too. What that does not explain is left to the server. */
-function conversionOf({ type, baseType }: TargetColumn, conventions: Conventions): ReturnType<typeof conversion> {
+function conversionOf(
+  { type, baseType }: TargetColumn,
+  conventions: Conventions,
+  daysWithPoints: DayOrder,
+): ReturnType<typeof conversion> {
   const base = baseType ?? type
   const like = base === 'money' ? 'numeric' : base
-  const found = conversion(like, conventions)
+  const found = conversion(like, conventions, daysWithPoints)
   return found === undefined || like === type ? found : { ...found, take: (cell) => found.take(cell) ?? escaped(cell) }
 }
 
@@ -260,7 +282,7 @@ export async function loadText(
     if (present.length === 0) return column
     const found =
       present.find((each) => each.name === layout.header?.fields[i]) ??
-      present.find((each) => sqlName(each.name) === column.name) ??
+      namedAlike(present, column.name, layout.header?.fields[i]?.trim() || column.name) ??
       (layout.header === undefined ? present[i] : namedLikeSystemColumn(present, layout.header.fields[i] ?? ''))
     if (found === undefined)
       throw new ConfigError(
@@ -268,7 +290,7 @@ export async function loadText(
       )
     return found
   })
-  const conversions = target.map((column) => conversionOf(column, conventions))
+  const conversions = target.map((column, i) => conversionOf(column, conventions, understood.daysWithPoints[i]!))
   // Elsewhere `""` may stand for a missing uuid or time too.
   const takesEmpty = target.map(({ type }) => layout.isExported || TEXT_TYPE.test(type))
   const lines: number[] = []
