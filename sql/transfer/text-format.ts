@@ -269,8 +269,8 @@ export class CopyTextReader {
         i++
         continue
       }
-      if (c === NEWLINE && this.#ending !== '\r') {
-        if (this.#ending === '\r\n') throw this.#wrongEnd('newline', '\\n')
+      if (c === NEWLINE) {
+        if (this.#ending === '\r\n' || this.#ending === '\r') throw this.#wrongEnd('newline', '\\n')
         end = i
         next = i + 1
         this.#ending ??= '\n'

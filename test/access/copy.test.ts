@@ -148,6 +148,7 @@ describe('the text format', () => {
     expect(refused('1\tx\r\n2\ty\n')).toBe(
       '22P04 | literal newline found in data | Use "\\n" to represent newline. | COPY t, line 2',
     )
+    expect(refused('1\tx\r2\ty\nz\n')).toMatch(/^22P04 \| literal newline found in data/)
     expect(refused(Buffer.from([0x31, 9, 0xff, 10]))).toMatch(
       /^22021 \| invalid byte sequence for encoding "UTF8": 0xff \|/,
     )
