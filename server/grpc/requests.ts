@@ -9,7 +9,7 @@ import { checkStatement } from '../doors/statements.ts'
 
 const STATEMENTS_MAX = 10_000
 /** Fields of alopex.proto. */
-const [STATEMENTS, SQL, PARAMS] = [1, 1, 2]
+const [STATEMENTS, SQL, PARAMS, TEXT_VALUE] = [1, 1, 2, 5]
 /** How a field is written. */
 const [VARINT, FIXED_64, COUNTED, FIXED_32] = [0, 1, 2, 5]
 const VARINT_BYTES_MAX = 10
@@ -50,6 +50,11 @@ export function parametersOf(statement: Buffer, decode: (bytes: Buffer) => Value
     if (values.push(statement.subarray(start, end)) > PARAMETERS_MAX)
       throw sqlError('54023', `a statement can have at most ${PARAMETERS_MAX} parameters`)
   })
+  // The decoder would put other characters in their place.
+  for (const value of values)
+    eachField(value, TEXT_VALUE, (start, end) => {
+      if (!isUtf8(value.subarray(start, end))) throw sqlError('22021', 'a parameter is not UTF-8')
+    })
   try {
     return values.map((bytes) => parameterOf(decode(bytes)))
   } catch {

@@ -10,8 +10,8 @@ import { wellFormed } from '../doors/statements.ts'
 
 const MARK = randomUUID()
 const MARKED = new RegExp(`"${MARK}([^"]*)"`, 'g')
-/** Too many digits, an exponent, or zeros at the end, which a numeric keeps. */
-const MAY_CHANGE = /\d{8}|\d[eE]|\.\d{0,7}0(?!\d)/
+/** Too many digits, an exponent that it has or would get, or zeros at the end, which a numeric keeps. */
+const MAY_CHANGE = /\d{8}|\d[eE]|\.0{6}|\.\d{0,7}0(?!\d)/
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?/y
 const DEPTH_MAX = 1000
 

@@ -179,3 +179,8 @@ test.skipIf(spawnSync(PYTHON, ['-c', 'import grpc, grpc_tools']).status !== 0)(
     })
   },
 )
+
+test('a text parameter that is not UTF-8 is refused', async () => {
+  const statements = [{ sql: 'select $1::text', params: [{ text_value: 'a\ud83e' }] }]
+  await expect(unary(db, 'Execute', { statements })).rejects.toThrow('a parameter is not UTF-8')
+})

@@ -60,6 +60,11 @@ describe('POST /v1/query', () => {
     expect(await value(`select '[1,2.5]'::vector`)).toEqual([1, 2.5])
   })
 
+  test('a small number is not given an exponent', async () => {
+    const body = '{"sql":"select $1::text a","params":[0.0000001]}'
+    expect((await http(server, 'POST /v1/query', body, JSON_BODY)).json.rows).toEqual([{ a: '0.0000001' }])
+  })
+
   test('parameters keep every digit, and lists become what their type wants', async () => {
     const body =
       '{"sql":"select $1::int8::text a, $2::numeric::text b, $3::jsonb::text c, $4::int8[]::text d, $5 e","params":[9007199254740993,1.10,{"n":0.12345678901234567890},[9007199254740993],"1.10 \\" 1e5"]}'
