@@ -17,7 +17,7 @@ import { keyTable } from './hashing.ts'
 import { Replay, RowStore } from './memory/row-store.ts'
 import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
-import { newStretch, Pace, paced } from './pace.ts'
+import { newStretch, Pace, paced, stopOf } from './pace.ts'
 import { compileKept, keepingRows } from './rescan.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
@@ -216,21 +216,20 @@ function* shortRounds(
   seen: ReturnType<typeof keyTable> | undefined,
 ): Steps {
   const pace = new Pace(x)
-  let work = base
+  const work = [...base]
   for (let rounds = 1; work.length > 0; rounds = Math.min(rounds * 2, BATCH_ROWS / SHORT_ROUND_ROWS)) {
     const out: RowBatch = []
-    const oneRound = () => {
-      const made: Row[] = []
-      for (const before of work) {
-        const row = next(before)
-        if (row === undefined || (seen !== undefined && !isNew(seen, row))) continue
-        made.push(row)
-        out.push(row.slice())
-      }
-      work = made
+    // Row by row, not round by round: where a function pauses, all that `paced` has called is done again.
+    const follow = (at: number) => {
+      const row = at < work.length ? next(work[at]!) : undefined
+      if (row === undefined || (seen !== undefined && !isNew(seen, row))) return
+      work.push(row)
+      out.push(row.slice())
     }
+    const count = rounds * work.length
     const stretch = newStretch()
-    while (!paced(x, pace, rounds, stretch, oneRound)) yield SLICE_OVER
+    while (!paced(x, pace, count, stretch, follow)) yield stopOf(x)
+    work.splice(0, count)
     if (out.length > 0) yield out
     if (stretch.failed !== undefined) throw stretch.failed.error
     x.context.checkInterrupts()
