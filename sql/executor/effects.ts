@@ -11,6 +11,7 @@ import type { Plan } from '../plan/plan.ts'
 import { forEachChild, some } from '../plan/walk.ts'
 import type { CompileEnv, ExpressionEnv } from './env.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
+import { surroundingsOf } from './surroundings.ts'
 
 /** Volatile functions for which a few calls too many do no harm. */
 const HARMLESS = /^(random|clock_timestamp|timeofday|gen_random_\w+|uuid_generate_\w+)$/
@@ -27,9 +28,13 @@ export const goesRowByRow = (e: Expression, env: CompileEnv): boolean => acts(e,
 /** The same for a plan that runs again for each row. */
 export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean => planActs(plan, env.catalog, mustKeepStep(env))
 
-/** The same for a join: whoever takes its rows may look at what its outer side has done for each, as `currval` does. */
+/**
+ * The same for a join: whoever takes its rows may look at what its outer side has done for each, as `currval` does. And over a
+ * recursion that only a LIMIT ends, a batch might never fill. A working table has an end.
+ */
 export const joinsRowByRow = ({ outer }: { readonly outer: Plan }, env: CompileEnv): boolean =>
-  env.isObserved === true && hasEffects(outer, env.catalog)
+  (env.isObserved === true && hasEffects(outer, env.catalog)) ||
+  (env.isDrained === false && mayBeEndless(outer, env) && !surroundingsOf(outer).isChanging)
 
 /** The same for a condition, which may also choose rows for UPDATE or DELETE. */
 export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
