@@ -6,8 +6,9 @@
  *
  * The equalities are still asked, and are expected to leave out fewer rows by as much.
  */
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
-import { C_COLLATION, collationOf } from '../../plan/collation.ts'
+import { C_COLLATION, collationOf, commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { sameExpression, some, stripRelabel } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -136,6 +137,9 @@ function askedOf(c: JoinContext, e: Expression, { equality, from, to }: Link): E
   if (at < 0 || strategyOf(c, e)?.family !== strategyOf(c, equality)!.family) return undefined
   const value = args[1 - at]!
   if (relationsIn(value).size > 0 || isVolatile(c.level, value) || value.collation !== undefined) return undefined
+  // A COLLATE inside the value may tell texts apart that the join calls equal.
+  if (commonCollation(args) !== collationOf(from) && !hasByteEquality(c.level.shared.catalog, collationOf(from)))
+    return undefined
   const isByteEquality = strategyOf(c, e)!.strategy === EQUAL && isEqualByBytes(value)
   if (collationOf(from) !== collationOf(to) && !isByteEquality) return undefined
   if (e.kind === 'any-array') return at === 0 && from.type === to.type ? { ...e, left: to } : undefined
