@@ -36,9 +36,10 @@ const SETTINGS = [
 const BEGIN = `${SETTINGS.join(' ')} LOCK TABLE alopex_sync.node IN EXCLUSIVE MODE;
   ${OWN_PATH}; SET LOCAL lock_timeout = '100ms'; SET CONSTRAINTS ALL IMMEDIATE`
 const start = (layouts: string): string =>
-  `SELECT writer, sequence, retries, (${layouts}) AS layouts, ${KEEP_PROGRAMS_PATH} FROM alopex_sync.node`
+  `SELECT tableoid AS oid, writer, sequence, retries, (${layouts}) AS layouts, ${KEEP_PROGRAMS_PATH} FROM alopex_sync.node`
 
 interface Start {
+  readonly oid: number
   readonly writer: string
   readonly sequence: string
   readonly retries: string
@@ -137,6 +138,8 @@ export class Ledger {
   readonly database: Pick<Database, 'query' | 'transaction'>
   readonly #policy: RetryPolicy
   readonly #claim: Claim | undefined
+  /** Of `alopex_sync.node` when the writer was identified. A restore makes that table anew. */
+  #oid: number | undefined
   #last: Promise<unknown> = Promise.resolve()
 
   constructor(database: Ledger['database'], policy: RetryPolicy, claim?: Claim) {
@@ -167,6 +170,11 @@ export class Ledger {
       const [programs] = await sql.query<{ search_path: string }>('SHOW search_path')
       await sql.execute(BEGIN)
       const [node] = await sql.query<Start>(start(layouts), [programs!.search_path])
+      if (this.#oid !== undefined && node?.oid !== this.#oid)
+        throw new SyncError(
+          'restored',
+          'the database was restored while the client was open: close it and open it again',
+        )
       const step = new Step(sql, this.#policy, node!)
       const result = await work(step)
       if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))
@@ -195,6 +203,7 @@ export class Ledger {
       { version: number; oid: number },
     ]
     if (version > SYNC_VERSION) throw new SyncError('version', `${path} was synced by a later release`)
+    this.#oid = oid
     const home = `${markOf(path)} ${oid}`
     return await this.step(async ({ sql }) => {
       const [node] = await sql.query<Identity & { home: string | null }>(

@@ -114,3 +114,27 @@ test.skipIf(clientProgram('pg_dump') === undefined)(
     expect((await agreed([restored, b], 'SELECT * FROM t ORDER BY id')).join(' ')).toBe('x,1011 y,1002 z,3')
   },
 )
+
+test.skipIf(clientProgram('pg_dump') === undefined)('a restore under an open client loses no later write', async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  const [a, b] = [
+    await startNode('a', { path: server.folder, onError: () => {} }, TABLE),
+    await startNode('b', {}, TABLE),
+  ]
+  await ok(a.connect(b.peer))
+  await a.sql(`INSERT INTO t VALUES ('x', 1)`)
+  await inSync(a)
+  const at = ['-h', server.host, '-p', String(server.port), '-U', 'postgres', 'alopex']
+  const { stdout: input } = await run(clientProgram('pg_dump')!, ['--clean', ...at])
+  await a.sql('UPDATE t SET n = n + 10')
+  await inSync(a)
+  expect(await psql(server, ['-q', '-v', 'ON_ERROR_STOP=1'], { input })).toMatchObject({ code: 0 })
+  await a.sql('UPDATE t SET n = n + 100')
+  const ticked = await a.tick()
+  await ok(a.close())
+  const again = await startNode('a', { path: server.folder })
+  await inSync(again)
+  expect(await agreed([again, b], 'SELECT n FROM t')).toEqual([[111]])
+  expect(ticked.error().code).toBe('restored')
+})
