@@ -122,13 +122,15 @@ async function noteReshaped(step: Step): Promise<void> {
   await sql.execute('DELETE FROM alopex_sync.tables WHERE table_name <> ALL ($1)', [names])
   await sql.execute("DELETE FROM alopex_sync.outbox WHERE stage = 'new' AND table_name <> ALL ($1)", [names])
   for (const table of tables.values()) {
-    if (known.some(({ table_name, shape }) => table_name === table.name && shape === table.shape)) continue
+    const before = known.find(({ table_name }) => table_name === table.name)?.shape ?? ''
+    const shape = `${table.shape} ${table.storage}`
+    if (before === shape) continue
     // While the table is locked its shape stays the old one, so the next tick tries again.
     await step.attempt(async () => {
-      await table.noteAll()
+      await (before.startsWith(table.shape) ? table.noteMissing() : table.noteAll())
       await sql.execute(
         'INSERT INTO alopex_sync.tables VALUES ($1, $2) ON CONFLICT (table_name) DO UPDATE SET shape = $2',
-        [table.name, table.shape],
+        [table.name, shape],
       )
     })
   }

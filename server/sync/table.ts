@@ -3,6 +3,7 @@
  * table and column names are only looked up, and its keys and values are parameters.
  */
 import type { Rules } from '../../replication/sync/copy.ts'
+import { ROW, THERE } from '../../replication/sync/history.ts'
 import type { Columns } from '../../replication/sync/names.ts'
 import type { Rule, Values } from '../../replication/sync/values.ts'
 import { type Declaration, outputText, SYNC_TRIGGER } from '../../sql/catalog/descriptors/sync-schema.ts'
@@ -67,6 +68,7 @@ interface Dependent {
 interface Described {
   readonly relation: string
   readonly trigger: number
+  readonly storage: number
   readonly args: Buffer
   readonly columns: string[]
   readonly types: string[]
@@ -82,7 +84,7 @@ interface Described {
 }
 
 const TABLES = `
-  SELECT format('%I.%I', n.nspname, c.relname) AS relation, t.oid AS trigger, t.tgargs AS args,
+  SELECT format('%I.%I', n.nspname, c.relname) AS relation, t.oid AS trigger, t.tgargs AS args, pg_relation_filenode(c.oid) AS storage,
     array_agg(a.attname::text ORDER BY a.attnum) AS columns,
     array_agg(format('%s %s %s', a.attnum, a.atttypid, a.atttypmod) ORDER BY a.attnum) AS types,
     array_agg(${FORM} ORDER BY a.attnum) AS forms,
@@ -140,6 +142,8 @@ export class Table {
   readonly padded: readonly string[]
   /** Changes with its columns and its declaration. */
   readonly shape: string
+  /** Changes with TRUNCATE. */
+  readonly storage: number
   readonly #work: Work
   readonly #sql: Runner
   readonly #relation: string
@@ -157,6 +161,7 @@ export class Table {
     {
       relation,
       trigger,
+      storage,
       args,
       columns,
       types,
@@ -181,6 +186,7 @@ export class Table {
     this.#columns = columns.filter((column) => !key.includes(column))
     this.name = name!
     this.trigger = trigger
+    this.storage = storage
     this.rules = new Map(this.#columns.filter((each) => !except.includes(each)).map((each) => [each, ruleOf(each)]))
     const numberOf = (column: string): string => types[columns.indexOf(column)]!.split(' ')[0]!
     this.columnIds = Array.from(this.rules.keys(), (column) => [`${trigger}.${numberOf(column)}`, column])
@@ -287,6 +293,17 @@ export class Table {
     await this.#sql.execute(
       `INSERT INTO alopex_sync.outbox (table_name, key, operation) SELECT $1, key, 'check' FROM (
         SELECT ${this.#keyText} FROM ONLY ${this.#relation} UNION SELECT key FROM alopex_sync.rows WHERE table_name = $1
+        EXCEPT SELECT key FROM alopex_sync.outbox WHERE table_name = $1 AND stage = 'new') AS keys (key)`,
+      [this.name],
+    )
+  }
+
+  /** Likewise those that are missing without a note: TRUNCATE notes the rows of its snapshot, and takes later ones too. */
+  async noteMissing(): Promise<void> {
+    await this.#sql.execute(
+      `INSERT INTO alopex_sync.outbox (table_name, key, operation) SELECT $1, key, 'check' FROM (
+        SELECT key FROM alopex_sync.rows WHERE table_name = $1 AND strpos(history, '["${ROW}","value","${THERE}"') > 0
+        EXCEPT SELECT ${this.#keyText} FROM ONLY ${this.#relation}
         EXCEPT SELECT key FROM alopex_sync.outbox WHERE table_name = $1 AND stage = 'new') AS keys (key)`,
       [this.name],
     )

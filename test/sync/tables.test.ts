@@ -530,3 +530,19 @@ test.each([
   await inSync(a)
   expect(await agreed([a, b], 'SELECT min(place), max(place) FROM items')).toEqual([[2, 17]])
 })
+
+test('a row that came after the snapshot of a TRUNCATE comes back', async () => {
+  const [a, b] = await pair(synced('t (id int PRIMARY KEY)'))
+  await a.sql('INSERT INTO t VALUES (1)')
+  await a.database.transaction(
+    async (sql) => {
+      await sql.query('TABLE t')
+      await b.sql('INSERT INTO t VALUES (2)')
+      await inSync(a)
+      await sql.execute('TRUNCATE t')
+    },
+    { isolation: 'repeatable read' },
+  )
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE t')).toEqual([[2]])
+})
