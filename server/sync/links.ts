@@ -82,7 +82,8 @@ export async function prepareBatch(step: Step, remote: Remote): Promise<Sending>
       key,
       history: JSON.parse(history) as unknown,
     }))
-    const batch = { type: 'batch', upTo: link.sent, isLast: link.sent === step.sequence, rows } as const
+    const isLast = link.sent === step.sequence || !(await hasRowsFor(step, remote, link.sent))
+    const batch = { type: 'batch', upTo: link.sent, isLast, rows } as const
     return { batch: remote.pairsColumns ? { ...batch, columns: await columnsOf(step, rows) } : batch, isRetry }
   }
   return NOTHING
@@ -133,6 +134,13 @@ function candidatesAfter({ sql, policy }: Step, after: number) {
      WHERE r.sequence > $1 ORDER BY r.sequence LIMIT ${Math.min(BATCH_ROWS_MAX, 4 * policy.batchSize)}`,
     [after],
   )
+}
+
+/** Of those that nextBatch does not skip. */
+async function hasRowsFor({ sql }: Step, { writer }: Remote, after: number): Promise<boolean> {
+  const text = `SELECT FROM alopex_sync.rows
+    WHERE sequence > $1 AND source IS DISTINCT FROM $2 AND bytes <= $3 ORDER BY sequence LIMIT 1`
+  return (await sql.query(text, [after, writer, HISTORY_BYTES_MAX])).length > 0
 }
 
 async function acknowledgedByAll({ sql }: Step): Promise<number> {

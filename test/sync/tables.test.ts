@@ -546,3 +546,24 @@ test('a row that came after the snapshot of a TRUNCATE comes back', async () => 
   await inSync(a)
   expect(await agreed([a, b], 'TABLE t')).toEqual([[2]])
 })
+
+test("a dead letter is tried after a change that only its node's own rows follow", async () => {
+  const schema = synced('t (id int PRIMARY KEY, u int UNIQUE)')
+  const [a, b] = [await startNode('a', { batchSize: 1 }, schema), await startNode('b', { maxRetries: 0 }, schema)]
+  await ok(a.connect(b.peer))
+  await a.sql('INSERT INTO t VALUES (1, 1)')
+  await inSync(a)
+  await a.sql('UPDATE t SET u = 2')
+  await a.sql('INSERT INTO t VALUES (2, 1)')
+  await ok(a.forget('b'))
+  await ok(a.tick())
+  // So the row that makes way comes second.
+  await a.sql('UPDATE t SET u = 3 WHERE id = 1')
+  await ok(a.tick())
+  await ok(a.connect(b.peer))
+  await b.sql('INSERT INTO t SELECT generate_series(10, 19)')
+  await ok(b.tick())
+  await expect.poll(() => a.sql('TABLE t'), { timeout: 30_000 }).toHaveLength(12)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT u FROM t WHERE id < 10 ORDER BY id')).toEqual([[3], [1]])
+})
