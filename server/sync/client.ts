@@ -79,6 +79,8 @@ export class Client {
       const key = options.secret === undefined ? undefined : keyOf(options.secret)
       const transport = new Transport(key)
       const exchange = new Exchange(ledger, identity, options, transport, true)
+      // A copy may have taken the id of one of its peers.
+      if (identity.id !== null) await exchange.forget(identity.id)
       const closing = new AbortController()
       setMaxListeners(0, closing.signal)
       const parts = { options, id: identity.id, key, database, ledger, transport, exchange, closing, claim }

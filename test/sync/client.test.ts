@@ -308,3 +308,17 @@ test('the delete of a row that is too large reaches its peers', async () => {
   await inSync(a)
   expect(await ok(a.get('grown'))).toBe('again')
 })
+
+test('a copy that takes the place of a peer does not wait for itself', async () => {
+  const folder = temporaryFolder()
+  const [path, copy] = [join(folder, 'a'), join(folder, 'copy')]
+  const [a, lost] = [await startNode('a', { path }), await startNode('b')]
+  await ok(a.connect(lost.peer))
+  for (const node of [a, lost]) await ok(node.close())
+  cpSync(path, copy, { recursive: true })
+  const [b, c] = [await startNode('b', { path: copy }), await startNode('c')]
+  await ok(b.connect(c.peer))
+  await ok(b.put('k', 'v'))
+  await ok(b.wait({ timeoutMs: 20_000 }))
+  expect(await counters(b)).toBe('0 0 0 1 0 0')
+})
