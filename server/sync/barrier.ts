@@ -62,12 +62,13 @@ export async function waitForPeers(
     end(new SyncError('timeout', `not in sync after ${timeoutMs} ms with ${late.map(why).join(', ')}`))
   }, timeoutMs)
   const onClose = (): void => end(new SyncError('closed', 'the client was closed'))
+  if (closing.aborted) onClose()
   closing.addEventListener('abort', onClose)
   const running = rounds()
   // Its error is this call's, or comes after the call has ended with another.
   exchange.inBackground(Promise.allSettled([running]))
   try {
-    await Promise.race([running, promise])
+    await Promise.race([promise, running])
   } finally {
     clearTimeout(timer)
     closing.removeEventListener('abort', onClose)

@@ -322,3 +322,11 @@ test('a copy that takes the place of a peer does not wait for itself', async () 
   await ok(b.wait({ timeoutMs: 20_000 }))
   expect(await counters(b)).toBe('0 0 0 1 0 0')
 })
+
+test('closing ends a wait that has only just begun', async () => {
+  const [a, b] = await pair('')
+  await ok(b.close())
+  const waiting = a.wait({ timeoutMs: 5000 })
+  await ok(a.close())
+  expect(await failure(waiting)).toBe('closed: the client was closed')
+})
