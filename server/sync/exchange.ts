@@ -29,6 +29,7 @@ const REASON_LENGTH_MAX = 300
 
 interface Connection extends Remote {
   readonly line: Line
+  readonly isOutgoing: boolean
   /** Somebody waits, here or there: until all is sent, each answer brings the next batch. */
   isAwaited: boolean
   /** Who waits for an answer to `ask`, oldest first. undefined: the line has ended. */
@@ -115,7 +116,9 @@ export class Exchange {
         await remember(step, peer)
         await greet(step, remote)
       })
-      this.#serve(line, remote)
+      // A peer takes only so many lines. Those that it has made stay, or two calls at once would end each other.
+      for (const earlier of this.#connections) if (earlier.node === peer.id && earlier.isOutgoing) earlier.line.cut()
+      this.#serve(line, remote, true)
     } catch (error) {
       line.cut()
       this.errors.set(peer.id, (error as Error).message)
@@ -129,7 +132,7 @@ export class Exchange {
       const remote = this.#checked(await line.read())
       await this.#ledger.step((step) => greet(step, remote))
       line.send(this.#hello())
-      this.#serve(line, remote)
+      this.#serve(line, remote, false)
     }
     this.inBackground(answer().catch((error: Error) => refuse(line, error)))
   }
@@ -154,8 +157,8 @@ export class Exchange {
     return { node, writer, heedsDrops: message.heedsDrops === true, pairsColumns }
   }
 
-  #serve(line: Line, remote: Remote): void {
-    const connection: Connection = { ...remote, line, asking: [], isAwaited: false }
+  #serve(line: Line, remote: Remote, isOutgoing: boolean): void {
+    const connection: Connection = { ...remote, line, isOutgoing, asking: [], isAwaited: false }
     this.#connections.add(connection)
     // Until its columns are compared, the line may end as the last one did.
     if (!remote.pairsColumns) this.errors.delete(remote.node)

@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import type { Message } from '../../replication/sync/message.ts'
 import { Database } from '../../server/library/alopex.ts'
 import { Client, ClientOptions, Peer } from '../../server/sync/sync.ts'
-import { Line, requireLoopback } from '../../server/sync/transport.ts'
+import { Line, requireLoopback, Transport } from '../../server/sync/transport.ts'
 import { freePort, startAlopex } from '../support/server.ts'
 import { failure, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
@@ -329,4 +329,24 @@ test('closing ends a wait that has only just begun', async () => {
   const waiting = a.wait({ timeoutMs: 5000 })
   await ok(a.close())
   expect(await failure(waiting)).toBe('closed: the client was closed')
+})
+
+test('connecting again leaves no earlier line open', async () => {
+  const a = await startNode('a')
+  const lines: Line[] = []
+  const played = new Transport(undefined)
+  onTestFinished(() => played.close())
+  const answer = (line: Line): void => {
+    lines.push(line)
+    line.send(HELLO)
+  }
+  const peer = new Peer('played', '127.0.0.1', await played.listen('127.0.0.1', 0, answer, () => {}))
+  await ok(a.connect(peer))
+  await ok(a.connect(peer))
+  for (const line of lines) {
+    await line.read()
+    line.send({ type: 'ask' })
+  }
+  await expect(lines[0]!.read()).rejects.toThrow('connection closed')
+  expect(await lines[1]!.read()).toMatchObject({ type: 'level' })
 })
