@@ -55,7 +55,7 @@ export interface Author {
 
 /** The rank of a default that a new column has got: any write wins over it, and that is no conflict. */
 export const DEFAULT_RANK = -2
-/** The rank of what a dropped column held: it loses even to a default, and that is a conflict. */
+/** The rank of what a dropped column held, or one that did not sync: it loses even to a default, and that is a conflict. */
 export const DROPPED_RANK = -3
 
 /** An entry of the outbox. Its row is read when it is recorded: triggers of triggers may note changes in another order than they had. */
@@ -278,8 +278,13 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
     const noted = changes.findLast((note) => note === inserted || note.columns?.includes(column) === true)
     const at = noted?.at ?? lastAt
     if (!isNew && noted === undefined) {
-      if (shown === undefined && value !== null && valueIn(draft.writes, column) === undefined)
-        draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
+      if (shown === undefined && value !== null) {
+        const known = valueIn(draft.writes, column)
+        if (known === undefined) draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
+        // It may be no default: the program could write it while it did not sync.
+        if (notes.at(-1)?.operation === 'found' && rule === 'last writer' && known !== value)
+          draft.add({ column, kind: 'value', value, at, rank: DROPPED_RANK })
+      }
       if (shown === undefined || areEqual(rule, shown, value)) continue
       // DDL has done it without a note, as in earlier releases, or a foreign key's action for a peer's change.
       if (!isWritten && rule === 'set' && respellSet(draft, column, shown, value)) continue
