@@ -419,24 +419,24 @@ test('a peer of an earlier release is taken to have a dropped column still', asy
   expect(await rowsOf([a, b])).toBe('(1,old,10,{1}) (2,old,10,{1})')
 })
 
-test.each([['RESET (alopex.sync)', 'SET (alopex.sync = on)']])(
-  'what a new column got after %s is a conflict where it loses',
-  async (pause, resume) => {
-    const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on)')
-    await a.sql('INSERT INTO t SELECT generate_series(1, 4)')
-    await inSync(a)
-    await a.database.execute(`ALTER TABLE t ${pause}; ALTER TABLE t ADD v text; UPDATE t SET v = 'a'`)
-    await b.database.execute(`ALTER TABLE t ADD v text; UPDATE t SET v = (ARRAY['a', 'early'])[id] WHERE id < 3`)
-    await a.wait()
-    await b.sql(`UPDATE t SET v = 'late' WHERE id = 3`)
-    await a.sql(`ALTER TABLE t ${resume}`)
-    await inSync(a)
-    const [values, listed] = ['SELECT v FROM t ORDER BY id', 'SELECT kept, lost FROM alopex_conflicts ORDER BY key']
-    expect((await agreed([a, b], values)).join(' ')).toBe('a early late a')
-    expect((await agreed([a, b], listed)).join(' ')).toBe('early,a late,a')
-    await b.database.execute(`UPDATE alopex_conflicts SET decision = 'lost'; UPDATE t SET v = 'b' WHERE id IN (1, 4)`)
-    await inSync(a)
-    expect((await agreed([a, b], values)).join(' ')).toBe('b a a b')
-    expect(await agreed([a, b], listed)).toEqual([])
-  },
-)
+test.each([
+  ['RESET (alopex.sync)', 'SET (alopex.sync = on)'],
+  ['SET (alopex.sync_except = v)', 'RESET (alopex.sync_except)'],
+])('what a new column got after %s is a conflict where it loses', async (pause, resume) => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t SELECT generate_series(1, 4)')
+  await inSync(a)
+  await a.database.execute(`ALTER TABLE t ${pause}; ALTER TABLE t ADD v text; UPDATE t SET v = 'a'`)
+  await b.database.execute(`ALTER TABLE t ADD v text; UPDATE t SET v = (ARRAY['a', 'early'])[id] WHERE id < 3`)
+  await a.wait()
+  await b.sql(`UPDATE t SET v = 'late' WHERE id = 3`)
+  await a.sql(`ALTER TABLE t ${resume}`)
+  await inSync(a)
+  const [values, listed] = ['SELECT v FROM t ORDER BY id', 'SELECT kept, lost FROM alopex_conflicts ORDER BY key']
+  expect((await agreed([a, b], values)).join(' ')).toBe('a early late a')
+  expect((await agreed([a, b], listed)).join(' ')).toBe('early,a late,a')
+  await b.database.execute(`UPDATE alopex_conflicts SET decision = 'lost'; UPDATE t SET v = 'b' WHERE id IN (1, 4)`)
+  await inSync(a)
+  expect((await agreed([a, b], values)).join(' ')).toBe('b a a b')
+  expect(await agreed([a, b], listed)).toEqual([])
+})

@@ -81,7 +81,11 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
   if (ddl.editor.namespaceByName(SYNC_SCHEMA) === undefined) await run(ddl, syncSchema())
   const args = [name, JSON.stringify(after), ...key.map((column) => column.name)]
   await run(ddl, syncTriggers(target, args.map(quoteLiteral).join(', ')))
-  if (before === undefined || after.counters.some((column) => !before.counters.includes(column)))
+  if (
+    before === undefined ||
+    after.counters.some((column) => !before.counters.includes(column)) ||
+    before.except.some((column) => !after.except.includes(column))
+  )
     await run(ddl, noteRows(ddl, current(ddl, oid), 'found'))
   if (before === undefined) await warnOfOtherKeys(ddl, current(ddl, oid))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
