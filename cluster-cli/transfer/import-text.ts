@@ -49,12 +49,11 @@ async function settled(path: string, present: readonly TargetColumn[], told: Tol
     if (!(error instanceof DoubtError) || !isTerminal()) throw error
     const { about, cell } = error
     const isNumber = about === 'decimal'
-    const answer = await ask(
+    const isYes = await askYesOrNo(
       isNumber
-        ? `Line ${cell.line} has "${cell.text}". Is its mark a decimal point or comma? [y/n] `
+        ? `Line ${cell.line} has "${cell.text}". Do decimals follow its mark, not thousands? [y/n] `
         : `Line ${cell.line} has "${cell.text}". Does it begin with the day? [y/n] `,
     )
-    const isYes = /^y/i.test(answer)
     const mark = cell.text.includes(',') ? ',' : '.'
     const other = mark === ',' ? '.' : ','
     return await settled(path, present, {
@@ -62,6 +61,12 @@ async function settled(path: string, present: readonly TargetColumn[], told: Tol
       ...(isNumber ? { decimal: isYes ? mark : other } : { days: isYes ? 'dmy' : 'mdy' }),
     })
   }
+}
+
+/** There is no default: a wrong one would change values. */
+async function askYesOrNo(question: string): Promise<boolean> {
+  const answer = await ask(question)
+  return /^(?:y|yes|n|no)$/i.test(answer) ? /^y/i.test(answer) : await askYesOrNo(question)
 }
 
 async function ask(question: string): Promise<string> {
