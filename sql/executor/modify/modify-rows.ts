@@ -496,10 +496,12 @@ export class TableRun {
       if (after.has(entry)) kept++
       else this.#txn.remove(entry)
     }
-    if (kept === before.size && kept === after.size) return
+    // Others find a row that is about to exclude theirs by its uncommitted entries, in whichever column they look.
+    const putsAll = index.writer.exclusion !== undefined
+    if (!putsAll && kept === before.size && kept === after.size) return
     // A packed row has no loose entries, or only some if it changed as a concurrent build began.
     for (const entry of after)
-      if (!before.has(entry) || this.#txn.getNewest(entry) === undefined)
+      if (putsAll || !before.has(entry) || this.#txn.getNewest(entry) === undefined)
         this.#txn.put(entry, index.termLength(entry, key))
   }
 
