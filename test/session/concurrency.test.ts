@@ -41,6 +41,7 @@ const FROM_POSTGRES = [
   'restarts',
   'older-snapshots',
   'watching',
+  'changed-rows',
 ]
 
 for (const name of isPostgres ? FROM_POSTGRES : [...FROM_POSTGRES, 'concurrency-own']) {

@@ -62,13 +62,14 @@ export class ExclusionRun {
     return this.#index.writer.relation.name
   }
 
-  /** Who stands against the row with this key: first of those that others are putting. */
-  find(row: Row, key: Key): Opponent | undefined {
+  /** Who stands against the row with this key: first of those that others are putting. Until it is put, a row at its key is another. */
+  find(row: Row, key: Key, isPut = true): Opponent | undefined {
     if (!this.#index.holds(row)) return undefined
     const values = this.#index.values(row)
     if (values.includes(null)) return undefined
     const ways = this.#ways(row, key, values)
-    return this.#beingPut(ways, values, key) ?? this.#present(ways, values, key)
+    const own = isPut ? key : undefined
+    return this.#beingPut(ways, values, own) ?? this.#present(ways, values, own)
   }
 
   /** Waits for who is about to put or change the opponent; throws 23P01 when nobody is. */
@@ -101,12 +102,12 @@ export class ExclusionRun {
     )
   }
 
-  #beingPut(ways: readonly (readonly Span[])[], values: Row, own: Key): Opponent | undefined {
+  #beingPut(ways: readonly (readonly Span[])[], values: Row, own: Key | undefined): Opponent | undefined {
     const { txn } = this.#x
     const keys = new Set<Key>()
     const fewest = ways.reduce((a, b) => (b.length < a.length ? b : a))
     for (const span of fewest) txn.eachOfOthers(span, (entry, value) => keys.add(this.#rowOf(entry, value)))
-    keys.delete(own)
+    if (own !== undefined) keys.delete(own)
     for (const key of keys) {
       let found: Opponent | undefined
       txn.eachOfOthers(prefixSpan(key), (_, value) => {
@@ -117,7 +118,7 @@ export class ExclusionRun {
     return undefined
   }
 
-  #present(ways: readonly (readonly Place[])[], values: Row, own: Key): Opponent | undefined {
+  #present(ways: readonly (readonly Place[])[], values: Row, own: Key | undefined): Opponent | undefined {
     const search = inAll(
       LOOSE,
       ways.map((spans, column) => this.#rows(spans, column, own)),
@@ -139,7 +140,7 @@ export class ExclusionRun {
   }
 
   /** The keys of the other rows that entries in these spans stand for. */
-  *#rows(spans: readonly Place[], column: number, own: Key): Searching<string> {
+  *#rows(spans: readonly Place[], column: number, own: Key | undefined): Searching<string> {
     const keys = new Set<Key>()
     let size = FIRST_PAGE_ENTRIES
     for (const span of this.#worthReading(spans, column)) {
@@ -160,7 +161,7 @@ export class ExclusionRun {
         scanner.close()
       }
     }
-    keys.delete(own)
+    if (own !== undefined) keys.delete(own)
     return [...keys].sort()
   }
 

@@ -326,7 +326,6 @@ class Conflicts {
   readonly #indexes: readonly IndexRun[]
   /** How the table that was named has its rows, when they are a partition's. */
   readonly #place: Destination | undefined
-  /** Asked last, so that nobody comes between their answer and the row. */
   readonly #exclusions: readonly ExclusionRun[]
   readonly #catalog: CompileEnv['catalog']
   /** The first of the constraints asked that may be broken for a while. */
@@ -381,7 +380,11 @@ class Conflicts {
       this.#run.prepare(row, 'inserted')
       const key = this.#run.newKey(row)
       for (;;) {
-        const other = yield* this.#conflicting(row, key)
+        const other = this.#conflicting(row, key)
+        if (other instanceof Promise) {
+          yield new Pause(other)
+          continue
+        }
         if (other === undefined) {
           if (!(yield* this.#inserted(row, key))) continue
           kept.push(row)
@@ -434,29 +437,27 @@ class Conflicts {
     )
   }
 
-  /** The key of a row that has one of the proposed row's keys. Whoever is just putting or changing one is waited for. */
-  *#conflicting(row: Row, key: Key): Generator<Pause, Key | undefined, undefined> {
+  /**
+   * The key of a row that has one of the proposed row's keys. A promise while somebody is putting or changing one: after it all
+   * indexes have to be asked again.
+   */
+  #conflicting(row: Row, key: Key): Key | Promise<unknown> | undefined {
     if (this.#byKey) {
       this.#checkImmediate(this.#run.writer.primary!.relation.oid)
-      const isThere = () => (this.#x.txn.getNewest(key) === undefined ? undefined : key)
-      const found = yield* this.#found(key, isThere)
+      const found = this.#settled(key, this.#x.txn.getNewest(key) === undefined ? undefined : key)
       if (found !== undefined) return found
     }
     for (const index of this.#indexes) {
       this.#checkImmediate(index.writer.relation.oid)
       const entry = index.entry(row, key)
       if (entry === undefined || !index.meets) continue
-      const found = yield* this.#found(entry, () => this.#valueOf(entry))
+      const found = this.#settled(entry, this.#valueOf(entry))
       if (found !== undefined) return found
     }
     this.#checkImmediate(Number.POSITIVE_INFINITY)
-    for (let at = 0; at < this.#exclusions.length; at++) {
-      const opponent = this.#exclusions[at]!.find(row, key)
-      if (opponent === undefined) continue
-      const waiting = this.#x.txn.outlast(opponent.key)
-      if (waiting === undefined) return opponent.key
-      yield new Pause(waiting)
-      at = -1
+    for (const exclusion of this.#exclusions) {
+      const opponent = exclusion.find(row, key, false)
+      if (opponent !== undefined) return this.#x.txn.outlast(opponent.key) ?? opponent.key
     }
     return undefined
   }
@@ -473,13 +474,9 @@ class Conflicts {
     )
   }
 
-  *#found(place: Key, find: () => Key | undefined): Generator<Pause, Key | undefined, undefined> {
-    for (;;) {
-      const found = find()
-      const waiting = outlastAny(this.#x.txn, found === undefined ? [place] : [place, found])
-      if (waiting === undefined) return found
-      yield new Pause(waiting)
-    }
+  /** The row that was found at a place, unless somebody who is writing either has to be waited for. */
+  #settled(place: Key, found: Key | undefined): Key | Promise<unknown> | undefined {
+    return outlastAny(this.#x.txn, found === undefined ? [place] : [place, found]) ?? found
   }
 
   #valueOf(entry: Key): Key | undefined {
