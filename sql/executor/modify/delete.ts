@@ -82,7 +82,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
   if (triggers !== undefined) yield* triggers.begin('delete')
   // How far the statement itself has written: functions that it calls may have changed its rows meanwhile.
   let { written } = x.txn
-  let hasOthers = false
+  let hasOthers = triggers !== undefined
   const computes = (output ?? triggers ?? places) !== undefined || hasComputedIndex(run.writer)
   const pace = computes ? new Pace(x) : undefined
   for (const step of target.run(x)) {

@@ -175,6 +175,7 @@ export function* insertRows(
     const row = step.value
     if (row === undefined) continue
     run.prepare(row, 'inserted', false)
+    if (run.checksHaveWritten) free = undefined
     const key = run.newKey(row)
     const isNew = free !== undefined && key >= free.from && key <= free.to
     for (let waiting = run.insert(row, key, isNew); waiting !== undefined; waiting = run.insert(row, key, false)) {
@@ -269,6 +270,7 @@ function* writeRows(
     if (progress !== undefined) progress.at = i
     const row = rows[i]!
     run.prepare(row, 'inserted', routed)
+    isNew &&= !run.checksHaveWritten
     const key = keys[i] ?? run.newKey(row)
     for (let promise = run.insert(row, key, isNew); promise !== undefined; promise = run.insert(row, key, false)) {
       // Others have run since the look at the span.

@@ -269,6 +269,8 @@ export class TableRun {
   checkViews: CheckViews | undefined
   /** Of the row that was prepared last. They are asked once it is written: their functions may look it up. */
   #asksViews = false
+  /** How far the transaction had written before that row was checked. */
+  #preparedFrom = 0
   /** Row-level security, where policies hold for whoever changes rows. */
   askPolicies: AskPolicies | undefined
   readonly triggers: TriggerRun | undefined
@@ -338,6 +340,7 @@ export class TableRun {
    */
   prepare(row: MutableRow, by?: 'inserted' | 'updated', routed = false, update?: Updating): void {
     const { notNull, checks } = this.writer
+    this.#preparedFrom = this.#txn.written
     this.generate(row, update)
     if (by !== undefined) this.askPolicies?.(by, row, this.writer.table.oid)
     for (let i = 0; i < notNull.length; i++) {
@@ -351,6 +354,11 @@ export class TableRun {
     }
     if (!routed) this.checkBound(row)
     this.#asksViews = by !== undefined
+  }
+
+  /** Between `prepare` and the write: whether a function of a check or a policy has written something itself. */
+  get checksHaveWritten(): boolean {
+    return this.#txn.written !== this.#preparedFrom
   }
 
   /** By this transaction. Not by DDL that only moved it, where PostgreSQL leaves it alone: no check was waiting then. */
@@ -593,6 +601,8 @@ export class TableRun {
   update(key: Key, old: Row, row: Row, isNewest = false): NotYet | undefined {
     const { primary } = this.writer
     if (this.#stage === 0) {
+      if (this.checksHaveWritten && this.#txn.hasWrittenSince(key, this.#preparedFrom))
+        throw changedByTrigger(this.merges ? 'update or delete' : 'update')
       const waiting = this.#lock(key, this.#strength(old, row), isNewest)
       if (waiting !== undefined) return waiting
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED

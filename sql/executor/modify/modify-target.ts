@@ -16,6 +16,7 @@ import { expressionsOf, mayStop } from '../plan-walk.ts'
 import { type IndexScan, indexOf, pointKey } from '../scan/index-bounds.ts'
 import { compilePoint } from '../scan/scan.ts'
 import { keepsKey, newestPlace, placeNow } from './recheck.ts'
+import { endingsOf } from './statement-end.ts'
 
 const MODIFICATIONS = Symbol('data-modifying operators begun')
 
@@ -25,9 +26,9 @@ export function beginModification(x: Execution): void {
   x.kept.set(MODIFICATIONS, ((x.kept.get(MODIFICATIONS) as number | undefined) ?? 0) + 1)
 }
 
-/** Whether a row may come that this statement has changed already: then `hasHidden` has to be asked. */
+/** Whether a row may come that this statement has changed already, as any part of a WITH may: then `isDone` has to be asked. */
 export const maySeeAgain = (target: Target, x: Execution): boolean =>
-  target.mayRepeat || (x.kept.get(MODIFICATIONS) as number) > 1
+  target.mayRepeat || (x.kept.get(MODIFICATIONS) as number) > 1 || endingsOf(x) !== undefined
 
 export interface Target extends Operator {
   /** Its rows are locked already, and in their newest version. */

@@ -101,7 +101,7 @@ function* updated(update: Update, x: Execution): Steps {
   const placeOf = update.places && bindPlaces(update.places, run, x)
   // How far the statement itself has written: functions that it calls may have changed its rows meanwhile.
   let { written } = x.txn
-  let hasOthers = false
+  let hasOthers = triggers !== undefined || update.checks !== undefined
   const pace = new Pace(x)
   for (const step of target.run(x)) {
     if (step instanceof Pause) {
@@ -147,6 +147,8 @@ function* updated(update: Update, x: Execution): Steps {
           if (leaves) {
             // Its new partition may store what this one computes.
             at.generate(next)
+            // And it may have triggers.
+            hasOthers = true
             const moved: MutableRow | typeof CHANGED | undefined = yield* run.move(at, key, old, next, isNewest)
             if (moved !== CHANGED) {
               next = moved
@@ -154,6 +156,7 @@ function* updated(update: Update, x: Execution): Steps {
             }
           } else {
             at.prepare(next, 'updated', false, { old, assigned })
+            hasOthers ||= at.checksHaveWritten
             let wait = at.update(key, old, next, isNewest)
             for (; wait !== undefined && wait !== CHANGED; wait = at.update(key, old, next, isNewest))
               yield new Pause(wait)
