@@ -20,8 +20,15 @@ export function* uniqueCheck(
 ): Waits<void> {
   const { txn } = x
   if (passedValues(x).has(bare)) return
-  const mine = txn.lock(bare, 'update', 'wait')
-  if (mine instanceof Promise) yield new Pause(mine)
+  if (txn.lock(bare, 'update', 'skip') === false) {
+    // A value that the transaction has given up again is not waited for: others may use the same placeholder.
+    if (!Array.from(entriesIn(x, prefixSpan(bare))).some((row) => txn.hasWritten(row))) {
+      passedValues(x).add(bare)
+      return
+    }
+    const mine = txn.lock(bare, 'update', 'wait')
+    if (mine instanceof Promise) yield new Pause(mine)
+  }
   for (;;) {
     if (x.sliceOver()) yield SLICE_OVER
     const rows = Array.from(entriesIn(x, prefixSpan(bare)))
@@ -45,7 +52,7 @@ const PASSED = Symbol('values found unique')
 const PASSED_MAX = 10_000
 
 /**
- * Values that have passed since the transaction last wrote; their locks keep others away. Where many rows have shared a
+ * Values that have passed since the transaction last wrote; those it still has are locked. Where many rows have shared a
  * placeholder, each has left a check of it, and each check would step over the deleted entries of all.
  */
 function passedValues({ kept, txn: { written } }: Execution): Set<Key> {
