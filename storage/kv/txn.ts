@@ -456,10 +456,12 @@ export class KvTxn extends SnapshotHolder implements Txn {
   eachWritten(span: Span, visit: (key: Key, value: Buffer | undefined) => void): void {
     if (this.#writes !== undefined && this.#writes.count > 0) eachWrite(this.#writes, span, undefined, visit)
   }
-  /** What it has put there until now, for other transactions. */
+  /** What it has put there until now, for other transactions. Overwritten values too: a savepoint may bring them back. */
   eachPut(span: Span, visit: (key: Key, value: Buffer) => void): void {
-    this.eachWritten(span, (key, value) => {
-      if (value !== undefined) visit(key, value)
+    this.eachWritten(span, (key) => {
+      const writes = this.#writes!
+      for (let at = writes.lookup(key); at !== undefined; at = writes.asOf(at, writes.writeOf(at)))
+        if (!writes.isRemoval(at)) visit(key, writes.valueOf(at))
     })
   }
 

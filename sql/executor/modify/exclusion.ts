@@ -134,7 +134,10 @@ export class ExclusionRun {
   }
 
   #opposing(values: Row, key: Key, buffer: Buffer, at: number): Opponent | undefined {
-    const others = this.#index.values(this.#table.read(buffer, at))
+    const row = this.#table.read(buffer, at)
+    // Of an uncommitted row all versions come, also those that the index leaves out.
+    if (!this.#index.holds(row)) return undefined
+    const others = this.#index.values(row)
     const opposes = this.#operators.every((call, i) => call(others[i]!, values[i]!) === true)
     return opposes ? { key, values: others } : undefined
   }
