@@ -180,6 +180,8 @@ export class Relay {
     this.statements = new RelayedStatements(host.session, passage, {
       doubts: this.#doubts,
       batch: () => this.#batch,
+      maySkip: () => this.#isUnsynced,
+      isBindNext: () => host.typeBehind(OF_PORTAL) === BIND,
       encode: (text) => Buffer.from(host.output.encode?.(text) ?? text),
       write: (bytes) => this.#trunk!.write(bytes),
     })
@@ -420,7 +422,8 @@ export class Relay {
     }
     const reach = this.#note(frame)
     // Only the primary knows whether it still has a name.
-    const isTaken = frame.type === PARSE && this.statements.get(this.#statementOf(frame))?.replaces?.isThere === true
+    const name = this.#statementOf(frame)
+    const isTaken = name !== '' && this.statements.get(name)?.replaces?.isThere === true
     const decide = (found: Reach | undefined): boolean => leaves(isTaken ? { ...found!, isForPrimary: true } : found!)
     return reach instanceof Promise ? reach.then(decide) : decide(reach)
   }
@@ -542,6 +545,7 @@ export class Relay {
 
   /** A simple query of this connection's own. */
   #ask(sql: string): Promise<void> {
+    this.statements.forgetUnnamedThere()
     return this.#sendQuietly([message(QUERY, Buffer.from(`${sql}\0`))], READY)
   }
 

@@ -20,7 +20,7 @@ interface Prepared {
   readonly hadStandardStrings: boolean | undefined
   isHere: boolean
   isThere: boolean
-  /** Its Parse has reached a node. It does not where none can be asked. */
+  /** Its Parse has reached a node. It does not where none can be asked, and no longer counts once it is undone. */
   wasSent: boolean
   /** What had the name when the client sent this: it stays if this fails. */
   replaces: Prepared | undefined
@@ -34,6 +34,10 @@ interface There {
   readonly doubts: Doubts
   /** The number of the batch that a message joins now. */
   batch(): number
+  /** That batch has begun, and may have failed. */
+  maySkip(): boolean
+  /** The client has sent a Bind behind the present message. */
+  isBindNext(): boolean
   /** By the client's encoding. */
   encode(text: string): Buffer
   write(bytes: Buffer): void
@@ -72,7 +76,9 @@ export class RelayedStatements {
 
   /** The unnamed statement, of a Parse that it has not seen. */
   parsedHere(sql: string, types: readonly Oid[]): void {
-    if (!this.#passage.isOfPrimary) this.keep('', unnamedParse(sql, types), sql).isHere = true
+    if (this.#passage.isOfPrimary) return
+    const prepared = this.keep('', unnamedParse(sql, types), sql)
+    prepared.isHere = prepared.wasSent = true
   }
 
   /** A Query ends it, wherever either of them runs. */
@@ -85,7 +91,7 @@ export class RelayedStatements {
     const before = this.#prepared.get(name)
     if (before?.parse === parse) return before
     const hadStandardStrings = sql.includes('\\') ? this.#hasStandardStrings : undefined
-    let replaces = name === '' ? undefined : before?.wasSent === true ? before : before?.replaces
+    let replaces = lastSent(before)
     if (before !== undefined) before.replaces = undefined
     // A function has deallocated it.
     if (replaces?.isHere === true && !this.#passage.hasParsed(name)) {
@@ -153,11 +159,11 @@ export class RelayedStatements {
     this.#prepared.delete(name)
   }
 
-  /** A name that is taken on either node is refused, and what has it stays. */
+  /** A name that is taken on either node is refused, and what has it stays. The unnamed statement ends even if this fails. */
   #beforeParseHere(name: string, fresh: Prepared): void {
     fresh.isHere = fresh.wasSent = true
-    if (name === '') return
-    const kept = fresh.replaces ?? fresh
+    if (name === '') this.#session.closeStatement(name)
+    const kept = name === '' ? fresh : (fresh.replaces ?? fresh)
     this.#prepared.set(name, kept)
     this.#doom([[name, kept]])
   }
@@ -219,11 +225,10 @@ export class RelayedStatements {
     const known = this.get(name)
     if (type === CLOSE) {
       const undo = this.#forget(known === undefined ? [] : [[name!, known]])
-      this.#there.doubts.add(
-        { batch: this.#there.batch(), isForClient: true, undo },
-        known !== undefined && name !== '',
-      )
+      this.#there.doubts.add({ batch: this.#there.batch(), isForClient: true, undo }, known !== undefined)
     } else if (known !== undefined && (type === PARSE || !known.isThere)) this.#parseThere(name!, known, type === PARSE)
+    // An earlier one may be left there.
+    else if (known === undefined && name === '') this.#closeThere(name)
     if (reach?.deallocates === 'all') this.#deallocateThere('all')
     else if (reach?.deallocates !== undefined) for (const gone of reach.deallocates) this.#deallocateThere([gone])
   }
@@ -243,7 +248,7 @@ export class RelayedStatements {
     }
     return () => {
       for (const [name, prepared] of statements) {
-        if (name === '' || this.#prepared.has(name)) continue
+        if (this.#prepared.has(name)) continue
         this.#prepared.set(name, prepared)
         if (!prepared.isThere) this.#toClose.add(name)
       }
@@ -269,6 +274,7 @@ export class RelayedStatements {
 
   #closeThere(name: string): void {
     this.#toClose.delete(name)
+    if (name === '') this.forgetUnnamedThere()
     this.#there.write(message(CLOSE, this.#there.encode(`S${name}\0`)))
     this.#there.doubts.add({ batch: this.#there.batch(), isForClient: false, undo: () => this.#toClose.add(name) })
   }
@@ -277,11 +283,13 @@ export class RelayedStatements {
   #parseThere(name: string, prepared: Prepared, isForClient: boolean, isBeforeQuery = false): void {
     const replaces = isForClient ? prepared.replaces : undefined
     if (replaces !== undefined) this.#closeHere(name, replaces)
-    if (replaces?.isThere === false) {
+    if (replaces?.isThere === false && name !== '') {
       this.#takeNameThere(name)
       this.#toClose.add(name)
     }
-    if (name !== '' || prepared.signature !== undefined) {
+    // The primary sends its token between batches, in a Query, after which the unnamed statement is parsed again.
+    const mayBeParsedAgain = name !== '' || (isForClient && this.#passage.isOfPrimary && !this.#there.isBindNext())
+    if (mayBeParsedAgain || prepared.signature !== undefined) {
       this.#keepSignature(name, prepared)
       this.#there.write(message(CLOSE, Buffer.from(`P${SIGNATURE}${prepared.signature?.rowsDigest ?? ''}\0`)))
       this.#there.doubts.add({ batch: this.#there.batch(), isForClient: false, undo() {} })
@@ -291,19 +299,30 @@ export class RelayedStatements {
     const learn = (signature: Signature): void => {
       prepared.signature = signature
     }
+    const maySkip = this.#there.maySkip()
     const undo = (): void => {
       prepared.isThere = false
-      if (isForClient && this.#prepared.get(name) === prepared) this.takeBack(name, replaces)
+      if (!isForClient) return
+      prepared.wasSent = false
+      prepared.replaces = name !== '' || maySkip ? replaces : undefined
+      if (this.#prepared.get(name) === prepared) this.takeBack(name)
     }
-    this.#there.doubts.add(
-      { batch: this.#there.batch(), isForClient, isBeforeQuery, undo, learn },
-      name !== '' || !isForClient,
-    )
+    // The next batch need not wait where it finds the right unnamed statement there either way.
+    const isAwaited = name !== '' || !isForClient || (maySkip && replaces?.isThere !== true)
+    this.#there.doubts.add({ batch: this.#there.batch(), isForClient, isBeforeQuery, undo, learn }, isAwaited)
   }
 
   /** Of a Parse that has had no effect. */
-  takeBack(name: string, before = this.#prepared.get(name)?.replaces): void {
+  takeBack(name: string): void {
+    const before = lastSent(this.#prepared.get(name)?.replaces)
     if (before === undefined) this.#prepared.delete(name)
     else this.#prepared.set(name, before)
   }
+}
+
+/** That one, or what stays in its place. */
+function lastSent(newest: Prepared | undefined): Prepared | undefined {
+  let prepared = newest
+  while (prepared?.wasSent === false) prepared = prepared.replaces
+  return prepared
 }

@@ -1,0 +1,59 @@
+/** Conversations that two nodes answer together, in either direction. */
+import { expect, test } from 'vitest'
+import { bind, close, describe_, execute, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
+
+const WRITE = 'insert into t values (7) returning n'
+const RUN = [bind('', ''), execute(), sync]
+const once = (sql: string, name = '') => [parse(name, sql), bind('', name), execute()]
+const prepare = (sql: string) => [parse('', sql), describe_('S'), sync]
+const failing = (name: string) => once('insert into t values (null)', name)
+
+/** Turns, each answered before the next; a text is run by another session. Then the rows, errors and statuses that come. */
+const CASES: Record<string, readonly [readonly (Buffer[] | string)[], string]> = {
+  'the unnamed statement outlives a commit': [[prepare('select 1'), WRITE, RUN], 'I 1 I'],
+  'and keeps its columns': [[prepare('table y'), 'alter table y add b int', RUN], 'I 0A000 I'],
+  'it outlives a SET': [[prepare(WRITE), [...once('set a.b = 1', 'a'), sync], RUN], 'I I 7 I'],
+  'and a skipped Parse': [
+    [prepare('select 1'), prepare(WRITE), [...failing('a'), ...prepare('select 2')], RUN],
+    'I I 23502 I 7 I',
+  ],
+  'also before that is answered': [
+    [prepare(WRITE), prepare('select 1'), [...failing('a'), ...prepare('select 2'), ...RUN]],
+    'I I 23502 I 1 I',
+  ],
+  'and a skipped Close': [[prepare(WRITE), [...failing('a'), close('S'), ...RUN], RUN], 'I 23502 I 7 I'],
+  'a failed Parse ends it': [[prepare('select 1'), prepare('table missing'), RUN], 'I 42P01 I 26000 I'],
+  'so does a Query': [[prepare(WRITE), [query('select 1')], [...once(WRITE, 'a'), ...RUN]], 'I 1 I 7 26000 I'],
+}
+
+const briefly = (line: string): string[] => /^(?:[DZ]|E ERROR) (\S+)/.exec(line)?.slice(1) ?? []
+
+test(
+  'a client cannot tell which node answers',
+  async () => {
+    const start = nodeStarter()
+    const primary = await start('primary', '--mode', 'primary')
+    const replica = await start('replica', '--mode', 'replica', ...following(primary))
+    await waitForReplicas(primary, '1h')
+    for (const [server, options] of [
+      [replica, '-c alopex.max_staleness=0'],
+      [primary, '-c alopex.read_from=replica'],
+    ] as const)
+      for (const [name, [turns, expected]] of Object.entries(CASES)) {
+        await ask(primary, 'drop table if exists t, y; create table t (n int not null); create table y (a int)')
+        const client = await RawClient.start(server.port, { user: 'postgres', database: 'postgres', options })
+        const lines: string[] = []
+        for (const turn of turns) {
+          if (typeof turn === 'string') await ask(primary, turn)
+          else {
+            client.send(...turn)
+            for (const [type] of turn) if (type === 0x51 || type === 0x53) lines.push(...(await client.until('Z')))
+          }
+        }
+        client.close()
+        expect.soft(lines.flatMap(briefly).join(' '), `${name}, ${options}`).toBe(expected)
+      }
+  },
+  LIMIT_MS,
+)
