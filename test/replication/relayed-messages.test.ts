@@ -1,10 +1,13 @@
 /** Conversations that two nodes answer together, in either direction. */
 import { expect, test } from 'vitest'
-import { bind, close, describe_, execute, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import { bind, close, describe_, execute, message, parse, query, RawClient, sync } from '../server/raw-client.ts'
 import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 
 const WRITE = 'insert into t values (7) returning n'
 const RUN = [bind('', ''), execute(), sync]
+const NOT_UTF8 = Buffer.from("select 'é'\0", 'latin1')
+const BAD_PARSE = message('P', Buffer.of(0), NOT_UTF8, Buffer.alloc(2))
+const COUNT = [query('select count(*) from t')]
 const once = (sql: string, name = '') => [parse(name, sql), bind('', name), execute()]
 const prepare = (sql: string) => [parse('', sql), describe_('S'), sync]
 const failing = (name: string) => once('insert into t values (null)', name)
@@ -25,6 +28,13 @@ const CASES: Record<string, readonly [readonly (Buffer[] | string)[], string]> =
   'and a skipped Close': [[prepare(WRITE), [...failing('a'), close('S'), ...RUN], RUN], 'I 23502 I 7 I'],
   'a failed Parse ends it': [[prepare('select 1'), prepare('table missing'), RUN], 'I 42P01 I 26000 I'],
   'so does a Query': [[prepare(WRITE), [query('select 1')], [...once(WRITE, 'a'), ...RUN]], 'I 1 I 7 26000 I'],
+  'a text that is not UTF-8 fails its block': [
+    [[query(`begin; ${WRITE}`)], [message('Q', NOT_UTF8)], [query('commit')], COUNT],
+    '7 T 22021 E I 0 I',
+  ],
+  'and its pipeline': [[[...once(WRITE), BAD_PARSE, ...RUN], COUNT], '7 22021 I 0 I'],
+  'and overtakes no answer': [[[...once('select 1'), BAD_PARSE, ...RUN]], '1 22021 I'],
+  'a Bind without names fails its pipeline': [[[...once(WRITE), message('B'), sync], COUNT], '7 08P01 I 0 I'],
 }
 
 const briefly = (line: string): string[] => /^(?:[DZ]|E ERROR) (\S+)/.exec(line)?.slice(1) ?? []

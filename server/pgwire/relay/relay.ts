@@ -41,7 +41,7 @@ import {
   TERMINATE,
 } from '../frontend.ts'
 import { errorResponse, readyForQuery } from '../messages.ts'
-import { Body, type FrameReader } from '../reader.ts'
+import { Body, type FrameReader, MessageError } from '../reader.ts'
 import type { WireSink } from '../sink.ts'
 import { Trunk } from '../trunk.ts'
 import type { Output } from '../writer.ts'
@@ -237,20 +237,14 @@ export class Relay {
     }
     if (type === QUERY) this.statements.forgetUnnamed()
     this.#body.decode = decode
-    // Nothing of these is kept, and where they go is decided.
-    if (this.#isPassing && !this.#passage.isOfPrimary && type !== QUERY && type !== PARSE && type !== CLOSE)
-      return this.#send({ type, bytes: buffer.subarray(start - HEADER, end) })
-    this.#body.open(buffer, start, end)
     if (this.#isPassing) {
-      const frame = { type, bytes: Buffer.from(buffer.subarray(start - HEADER, end)) }
-      if (this.#passage.isOfPrimary && this.#chooses(frame)) {
-        const stays = this.#asksOther(frame)
-        return stays instanceof Promise ? stays.then((is) => this.#goOn(frame, is)) : this.#goOn(frame, stays)
+      const bytes = buffer.subarray(start - HEADER, end)
+      try {
+        return this.#takeWhilePassing(type, bytes)
+      } catch (error) {
+        if (!(error instanceof MessageError)) throw error
+        return this.#sendUnread({ type, bytes })
       }
-      const noted = this.#note(frame)
-      if (!(noted instanceof Promise)) return this.#send(frame)
-      // The last answer may have come meanwhile.
-      return noted.then(() => (this.#isPassing ? this.#send(frame) : this.#route(frame)))
     }
     const short = type === QUERY && end - start < SHORT_BYTES ? buffer.latin1Slice(start, end) : ''
     if (this.#isUndecided) {
@@ -271,6 +265,21 @@ export class Relay {
       return false
     }
     return this.#route({ type, bytes: Buffer.from(buffer.subarray(start - HEADER, end)) })
+  }
+
+  #takeWhilePassing(type: number, bytes: Buffer): MaybePromise<boolean> {
+    // Nothing of these is kept, and where they go is decided.
+    if (!this.#passage.isOfPrimary && type !== QUERY && type !== PARSE && type !== CLOSE)
+      return this.#send({ type, bytes })
+    const frame = { type, bytes: Buffer.from(bytes) }
+    if (this.#passage.isOfPrimary && this.#chooses(frame)) {
+      const stays = this.#asksOther(frame)
+      return stays instanceof Promise ? stays.then((is) => this.#goOn(frame, is)) : this.#goOn(frame, stays)
+    }
+    const noted = this.#note(frame)
+    if (!(noted instanceof Promise)) return this.#send(frame)
+    // The last answer may have come meanwhile.
+    return noted.then(() => (this.#isPassing ? this.#send(frame) : this.#route(frame)))
   }
 
   #route(frame: Frame): MaybePromise<boolean> {
@@ -575,8 +584,7 @@ export class Relay {
   }
 
   #send(frame: Frame): MaybePromise<boolean> {
-    const { type, bytes } = frame
-    const trunk = this.#trunk!
+    const { type } = frame
     const name = this.#statementOf(frame)
     const reach = this.#reachOf(frame, name)
     if (reach?.leavesState === true) this.#isForGood = this.#hasStateThere = true
@@ -588,6 +596,21 @@ export class Relay {
       this.statements.sendExecuted(executes, type === QUERY)
     this.#commits.sent(frame, type === QUERY ? this.#sql : this.statements.get(name)?.sql)
     this.statements.beforeSending(type, name, reach)
+    return this.#write(frame)
+  }
+
+  /** What cannot be read, such as a text that is not UTF-8, has to fail where its transaction is, and behind the answers that are owed. */
+  #sendUnread(frame: Frame): MaybePromise<boolean> {
+    const { type, bytes } = frame
+    this.#commits.sent(frame, undefined)
+    // Behind a SET client_encoding it may succeed there. Then it has ended the unnamed statement, as a Close would.
+    if (type === PARSE || type === CLOSE)
+      this.statements.beforeSending(CLOSE, bytes[HEADER] === 0 ? '' : undefined, undefined)
+    return this.#write(frame)
+  }
+
+  #write({ type, bytes }: Frame): MaybePromise<boolean> {
+    const trunk = this.#trunk!
     if (endsBatch(type)) {
       if (type !== SYNC && this.#isUnsynced) this.#doubts.loseCount()
       this.#isUnsynced = false
