@@ -8,6 +8,7 @@ const RUN = [bind('', ''), execute(), sync]
 const NOT_UTF8 = Buffer.from("select 'é'\0", 'latin1')
 const BAD_PARSE = message('P', Buffer.of(0), NOT_UTF8, Buffer.alloc(2))
 const COUNT = [query('select count(*) from t')]
+const HOLD = [query('declare c cursor with hold for values (4), (5)')]
 const once = (sql: string, name = '') => [parse(name, sql), bind('', name), execute()]
 const prepare = (sql: string) => [parse('', sql), describe_('S'), sync]
 const failing = (name: string) => once('insert into t values (null)', name)
@@ -35,6 +36,15 @@ const CASES: Record<string, readonly [readonly (Buffer[] | string)[], string]> =
   'and its pipeline': [[[...once(WRITE), BAD_PARSE, ...RUN], COUNT], '7 22021 I 0 I'],
   'and overtakes no answer': [[[...once('select 1'), BAD_PARSE, ...RUN]], '1 22021 I'],
   'a Bind without names fails its pipeline': [[[...once(WRITE), message('B'), sync], COUNT], '7 08P01 I 0 I'],
+  'messages find a held cursor': [
+    [HOLD, [describe_('P', 'c'), sync], [execute('c', 1), sync], [close('P', 'c'), sync], HOLD],
+    'I I 4 I I I',
+  ],
+  'also behind a query': [[HOLD, [...once('select 1'), execute('c', 1), sync]], 'I 1 4 I'],
+  'Close finds what PREPARE has made': [
+    [[query('prepare a as select 1')], [close('S', 'a'), sync], [query('execute a')]],
+    'I I 26000 I',
+  ],
 }
 
 const briefly = (line: string): string[] => /^(?:[DZ]|E ERROR) (\S+)/.exec(line)?.slice(1) ?? []

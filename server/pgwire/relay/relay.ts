@@ -260,6 +260,11 @@ export class Relay {
       this.#isUndecided = BARE_BEGIN.test(short) && this.#passage.readsHere
       if (this.#isUndecided) return false
     }
+    if (this.#isForGood) {
+      const bytes = buffer.subarray(start - HEADER, end)
+      if (this.#isHeldHere({ type, bytes }) === false && this.#passage.leaves(ANYWHERE, true))
+        return this.#pass({ type, bytes: Buffer.from(bytes) })
+    }
     if (!ROUTED.has(type)) {
       this.#isInBatch = !ends
       return false
@@ -276,6 +281,7 @@ export class Relay {
       const stays = this.#asksOther(frame)
       return stays instanceof Promise ? stays.then((is) => this.#goOn(frame, is)) : this.#goOn(frame, stays)
     }
+    if (this.#passage.isOfPrimary && this.#isHeldHere(frame) === true) return this.#goOn(frame, false)
     const noted = this.#note(frame)
     if (!(noted instanceof Promise)) return this.#send(frame)
     // The last answer may have come meanwhile.
@@ -366,6 +372,17 @@ export class Relay {
       return body.name()
     }
     return body.byte() === STATEMENT ? body.name() : undefined
+  }
+
+  /** What DECLARE or PREPARE has made is on one node only, and a message may name it. undefined: this one names no such thing. */
+  #isHeldHere({ type, bytes }: Frame): boolean | undefined {
+    if (type !== EXECUTE && type !== DESCRIBE && type !== CLOSE) return undefined
+    const body = this.#body.open(bytes, HEADER, bytes.length)
+    const isPortal = type === EXECUTE || body.byte() !== STATEMENT
+    const name = body.name()
+    if (name === '') return undefined
+    if (isPortal) return this.#passage.has({ cursor: name })
+    return this.statements.get(name) === undefined ? this.#passage.has({ prepared: name }) : undefined
   }
 
   /** The others belong to a statement or portal that was sent before them. */

@@ -154,6 +154,12 @@ export class Passage {
     return prepared !== undefined && !isForGood && this.hasPrepared(prepared)
   }
 
+  /** The session here has what is named. */
+  has({ cursor, prepared }: Pick<Reach, 'cursor' | 'prepared'>): boolean {
+    if (cursor !== undefined) return this.#host.portals.has(cursor)
+    return prepared !== undefined && this.#host.prepared.has(prepared)
+  }
+
   /** The session here has a statement of this name from PREPARE. */
   hasPrepared(name: string): boolean {
     return this.#host.prepared.get(name)?.fromSql === true
