@@ -242,7 +242,8 @@ export abstract class Backend implements ContextHost {
   }
 
   get #passesWrites(): boolean {
-    return this.passage?.passesWrites === true && !this.transaction.inBlock && !this.settings.quick.defaultReadOnly
+    const { inBlock, isSetReadOnly } = this.transaction
+    return this.passage?.passesWrites === true && !inBlock && !isSetReadOnly && !this.settings.quick.defaultReadOnly
   }
 
   /** At its start, or when the server gets its first replica. */
@@ -425,7 +426,7 @@ export abstract class Backend implements ContextHost {
       throw sqlError('25001', 'cannot set transaction read-write mode inside a read-only transaction')
     if (opens && this.transaction.txn !== undefined)
       throw sqlError('25001', 'transaction read-write mode must be set before any query')
-    this.transaction.readOnly = readOnly
+    this.transaction.readOnly = this.transaction.isSetReadOnly = readOnly
   }
   /** 25006 inside a read-only transaction. */
   requireWritable(command: string): void {

@@ -67,6 +67,8 @@ export class Transaction {
   /** As it was written: 'read uncommitted' behaves as read committed but shows itself. */
   isolationName = 'read committed'
   readOnly = false
+  /** By SET TRANSACTION, and not merely because this node is a replica. */
+  isSetReadOnly = false
   deferrable = false
   /** Microseconds since 2000-01-01 UTC at its start. */
   startedAt = 0
@@ -225,6 +227,7 @@ export class Transaction {
     // The very same string is compared at once the next time.
     this.isolationName = quick.defaultIsolation
     this.readOnly = quick.defaultReadOnly || this.#host.isReadOnly
+    this.isSetReadOnly = false
     this.deferrable = quick.defaultDeferrable
   }
 

@@ -41,6 +41,10 @@ const CASES: Record<string, readonly [readonly (Buffer[] | string)[], string]> =
     'I I 4 I I I',
   ],
   'also behind a query': [[HOLD, [...once('select 1'), execute('c', 1), sync]], 'I 1 4 I'],
+  'SET TRANSACTION READ ONLY shows until its message ends': [
+    [[query('set transaction read only; show transaction_read_only')], [query('show transaction_read_only')]],
+    'on I off I',
+  ],
   'Close finds what PREPARE has made': [
     [[query('prepare a as select 1')], [close('S', 'a'), sync], [query('execute a')]],
     'I I 26000 I',
