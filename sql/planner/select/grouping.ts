@@ -5,7 +5,7 @@ import { collationOf } from '../../plan/collation.ts'
 import type { AggregateCall, Expression } from '../../plan/expression.ts'
 import type { Query, Relation } from '../../plan/query.ts'
 import { ExpressionList, raiseExpression, sameExpression } from '../../plan/walk.ts'
-import { isVolatile } from '../conditions.ts'
+import { isVolatile, relationsIn } from '../conditions.ts'
 import { COST } from '../estimate.ts'
 import { cheapest, type JoinContext } from '../join/join-pair.ts'
 import type { Level, Shared } from '../level.ts'
@@ -149,7 +149,7 @@ export function withKeysApart({ shared }: Level, query: Query): Query {
   if (query.groupingSets === undefined) return query
   const keys = new ExpressionList()
   const isTaken = (e: Expression, written: Expression): boolean =>
-    keys.find(e) >= 0 || (e === written && shared.fold(e).kind === 'const')
+    keys.find(e) >= 0 || (e === written && relationsIn(e).size === 0 && shared.fold(e).kind === 'const')
   const targets = query.targets.map((target, at) => {
     if (!query.groupBy.some((key) => key.target === at)) return target
     let { expression } = target

@@ -23,7 +23,8 @@ export function numberVolatileCalls(level: Level, query: Query): Query {
   const visit = (e: Expression, isAbove: boolean, isRepeated = false): Expression => {
     const isKey = isAbove && keys.find(e) >= 0
     // Equal sets run once, as in PostgreSQL: (next_jobs()).* names its call for each column.
-    if ((isKey && !some(e, isDraw)) || (e.kind === 'call' && e.setReturning)) return e
+    if ((isKey && (query.groupingSets !== undefined || !some(e, isDraw))) || (e.kind === 'call' && e.setReturning))
+      return e
     const node = mapChildren(e, (child) => visit(child, isAbove && e.kind !== 'aggregate', isRepeated || isKey))
     if (e.kind === 'aggregate' && node.kind === 'aggregate') return orderedByArguments(e, node)
     if (!isVolatile(node)) return node

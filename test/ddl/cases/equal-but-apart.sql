@@ -12,3 +12,5 @@ select 'x' k, 'x' l, coalesce(null, 'x'), grouping(a), a from t group by rollup(
 select count(k), count(l), count(m) from (select 'x' k, 'x' l, upper('x') m from t group by rollup(k)) s;
 select count(*), sum(n) from (select 1 k, count(*) + 1 n from t group by rollup(k) having count(*) > 1) s;
 select count(k), count(l) from (select 1 + 1 k, 1 + 1 l from t group by cube(a, k)) s;
+select coalesce(case when false then a end, -1), count(*) from t group by rollup(case when false then a end);
+select count(*) from t group by rollup(id % 2 + (select floor(random()))) having id % 2 + (select floor(random())) > 0 order by 1 limit 1;
