@@ -64,6 +64,8 @@ export class ExtendedQuery implements NamedQueries {
 
   parse(name: string, written: string, parameterTypes: readonly Oid[], rowsDigest?: string): MaybePromise<void> {
     this.#session.queryText = written
+    // Also if this one fails.
+    if (name === '') this.closeStatement(name)
     return this.#binding(() => {
       // What is wrong with the statement is said first.
       const store = (statement: Statement, fields?: readonly Field[]): void => {

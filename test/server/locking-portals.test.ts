@@ -108,6 +108,10 @@ describe.runIf(postgresBin() !== undefined)('a portal', () => {
     ['without a name fails with it', ['savepoint s', unnamed('select 1 / v from t'), [execute('')], [execute('')]]],
     ['fails at the row that does', [open('select 1 / (3 - id) from t for share'), 1, 1, 1]],
     ['is refused where nothing is written', ['set transaction read only', [...ALL, execute('p', 1)]]],
+    [
+      'is not made of the statement before a failed Parse',
+      ['commit', [parse('', 'table t')], [parse('', 'tabel t')], [bind('p', '', []), execute('p')]],
+    ],
     ['keeps its table', [ALL, 1, 'truncate t']],
     ['is read by FETCH too', [ALL, 1, 'fetch 2 p', FREE, 0]],
     ['that has written is read by FETCH too', [open('update t set v = 1 returning id'), 1, 'fetch 2 p', 0]],
