@@ -386,7 +386,7 @@ export async function joinCluster(
 
 export const isUnfinished = (folder: string): boolean => existsSync(join(folder, UNFINISHED))
 
-/** In place of what the folder holds, but for the node's identity. */
+/** In place of the store that the folder holds. */
 export async function copyAnew(
   primary: Address,
   folder: string,

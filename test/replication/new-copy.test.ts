@@ -1,0 +1,33 @@
+/** A new copy takes the place of a folder's store, and of nothing else that is kept there. */
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { storeFiles } from '../../server/cluster/store/pieces.ts'
+import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+
+const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backups/monday', 'lost+found/#12']
+
+test('certificates, settings and backups stay where they are', { timeout: LIMIT_MS }, async () => {
+  const startNode = nodeStarter()
+  const primary = await startNode('first', '--mode', 'primary')
+  await ask(primary, 'create table kept as select 7 as n')
+  const replica = await startNode('second', '--mode', 'replica', ...following(primary))
+  const { folder } = replica
+  for (const aside of ['', 'replaced-once']) {
+    await replica.kill()
+    for (const path of OTHERS) {
+      mkdirSync(dirname(join(folder, path)), { recursive: true })
+      writeFileSync(join(folder, path), '')
+    }
+    writeFileSync(join(folder, 'unfinished-copy'), aside)
+    await replica.start()
+    await untilAnswer(replica, 'select n from kept', [[7]])
+    expect(OTHERS.filter((path) => existsSync(join(folder, path)))).toEqual(OTHERS)
+  }
+  await expect.poll(() => existsSync(join(folder, 'replaced-once.lost')), { timeout: LIMIT_MS }).toBe(true)
+
+  // Whatever else a server makes there is known as its store's.
+  await primary.kill()
+  const known = [...(await storeFiles(primary.folder)), 'node.json', 'visitors']
+  expect(readdirSync(primary.folder).filter((name) => !known.includes(name))).toEqual([])
+})
