@@ -62,7 +62,10 @@ export class RaftNode {
   readonly #log = new MemoryLog()
   readonly #proposed = new Map<number, Proposed>()
   #raft: Raft | undefined
+  /** Rejects from the first failure on: a later save would leave a gap in the log. */
   #saving: Promise<void> = Promise.resolve()
+  /** Starts and stops happen in the order of their calls. */
+  #turn: Promise<unknown> = Promise.resolve()
   #ticking: NodeJS.Timeout | undefined
   #isScheduled = false
   #failure: Error | undefined
@@ -79,7 +82,11 @@ export class RaftNode {
   }
 
   /** Resolves when it takes part. It leads, or knows a leader, after an election. */
-  async start(): Promise<void> {
+  start(): Promise<void> {
+    return this.#inTurn(() => this.#start())
+  }
+
+  async #start(): Promise<void> {
     if (this.#raft !== undefined) throw new Error('it has been started')
     const { nodeId: id, peers, joins } = this.#config
     const saved = await this.#storage.load()
@@ -88,6 +95,7 @@ export class RaftNode {
       this.#schedule()
     })
     this.#failure = undefined
+    this.#saving = Promise.resolve()
     this.#agreed.isOver = false
     this.#log.put(saved?.entries ?? [])
     const { tickMs, ...ticks } = this.#ticks
@@ -115,10 +123,21 @@ export class RaftNode {
   }
 
   /** What it has proposed and does not know to be agreed on is rejected. */
-  async stop(): Promise<void> {
-    this.#end(new Error('the node was stopped'))
-    await this.#transport.close(this.#config.nodeId)
-    await this.#saving
+  stop(): Promise<void> {
+    const stopped = new Error('the node was stopped')
+    this.#end(stopped)
+    return this.#inTurn(async () => {
+      // A start may have been under way.
+      this.#end(stopped)
+      await this.#transport.close(this.#config.nodeId)
+      await Promise.allSettled([this.#saving])
+    })
+  }
+
+  #inTurn(work: () => Promise<void>): Promise<void> {
+    const done = this.#turn.then(work)
+    this.#turn = Promise.allSettled([done])
+    return done
   }
 
   isLeader(): boolean {
@@ -133,12 +152,12 @@ export class RaftNode {
 
   /**
    * Resolves with the command's index when a majority has it and it is applied here. Rejects with NotLeaderError on other nodes, and
-   * when leadership is lost on the way: then it may have been agreed on or not.
+   * when leadership is lost on the way: then it may have been agreed on or not. The command is copied.
    */
   async propose(command: Uint8Array | string): Promise<number> {
     const raft = this.#leading()
     if (command.length === 0) throw new RangeError('a command is not empty')
-    return this.#untilApplied(raft, raft.propose(typeof command === 'string' ? Buffer.from(command) : command))
+    return this.#untilApplied(raft, raft.propose(Buffer.from(command)))
   }
 
   async #change(make: Parameters<ClusterHost['change']>[0]): Promise<void> {
@@ -182,19 +201,18 @@ export class RaftNode {
       this.#rejectAll(
         new NotLeaderError(raft.leader, 'this node stopped leading before it knew whether that was agreed on'),
       )
-    this.#saving = this.#saving
-      .then(async () => {
-        if (ready.entries.length > 0 || ready.state !== undefined) await this.#storage.save(ready.state, ready.entries)
-        if (this.#raft === undefined) return
-        this.#log.put(ready.entries)
-        for (const message of ready.afterSave) {
-          if (message.to === raft.id) raft.step(message)
-          else this.#send(message)
-        }
-        if (ready.saveMark !== undefined) raft.saved(ready.saveMark)
-        this.#schedule()
-      })
-      .catch((error: Error) => this.#end(error))
+    this.#saving = this.#saving.then(async () => {
+      if (ready.entries.length > 0 || ready.state !== undefined) await this.#storage.save(ready.state, ready.entries)
+      if (this.#raft === undefined) return
+      this.#log.put(ready.entries)
+      for (const message of ready.afterSave) {
+        if (message.to === raft.id) raft.step(message)
+        else this.#send(message)
+      }
+      if (ready.saveMark !== undefined) raft.saved(ready.saveMark)
+      this.#schedule()
+    })
+    this.#saving.catch((error: Error) => this.#end(error))
     if (ready.committed.length > 0) this.#apply(raft, ready.committed)
   }
 

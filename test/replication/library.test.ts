@@ -2,8 +2,9 @@
 import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setImmediate as nextTurn } from 'node:timers/promises'
 import fc from 'fast-check'
-import { expect, onTestFinished, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   FileStorage,
   GCounter,
@@ -397,6 +398,75 @@ test('a group is handed to other nodes, which keep its log in their files', asyn
   ])
   expect(third.log.read(index).map(({ command }) => `${command}`)).toEqual(['two'])
   expect(third.log.lastIndex).toBe(index)
+})
+
+function lone(storage = new MemoryStorage()): RaftNode {
+  const node = new RaftNode({ nodeId: 1, peers: [], transport: new MemoryTransport() }, storage)
+  onTestFinished(() => node.stop())
+  return node
+}
+const lead = (node: RaftNode): Promise<true> => node.start().then(() => until(() => node.isLeader() || undefined))
+const commandsOf = (node: RaftNode): string[] => node.log.read().map(({ command }) => `${command}`)
+const savedIn = async (storage: MemoryStorage): Promise<string[]> =>
+  (await storage.load())!.entries.map(({ data }) => `${data}`).filter((command) => command !== '')
+
+/** The save of that command begins when `before` is done. */
+function holdSave(storage: MemoryStorage, command: string, before: () => Promise<unknown>): void {
+  const save = storage.save.bind(storage)
+  storage.save = async (state, entries) => {
+    if (entries.some(({ data }) => `${data}` === command)) await before()
+    await save(state, entries)
+  }
+}
+
+test('a lone node keeps commands whose buffer is used again', async () => {
+  const node = lone()
+  await lead(node)
+  const buffer = Buffer.alloc(1)
+  for (const letter of 'abc') await node.propose(buffer.fill(letter))
+  expect(commandsOf(node)).toEqual(['a', 'b', 'c'])
+})
+
+test('a lone node saves nothing behind a save that has failed', async () => {
+  const storage = new MemoryStorage()
+  const node = lone(storage)
+  let behind: Promise<unknown> | undefined
+  holdSave(storage, 'b', async () => {
+    behind = expect(node.propose('c')).rejects.toThrow('no room')
+    await nextTurn()
+    throw new Error('no room')
+  })
+  await lead(node)
+  await node.propose('a')
+  await expect(node.propose('b')).rejects.toThrow('no room')
+  await behind
+  await node.stop()
+  expect(await savedIn(storage)).toEqual(['a'])
+  await lead(node)
+  await node.propose('d')
+  expect(commandsOf(node)).toEqual(['a', 'd'])
+})
+
+test('a lone node that is stopped while it starts is stopped', async () => {
+  const node = lone()
+  await Promise.all([node.start(), node.stop()])
+  await expect(node.propose('a')).rejects.toThrow('stopped')
+  await lead(node)
+})
+
+test('a lone node that is started while it stops waits for its last save', async () => {
+  const storage = new MemoryStorage()
+  const node = lone(storage)
+  const load = vi.spyOn(storage, 'load')
+  await lead(node)
+  let again: Promise<unknown> | undefined
+  holdSave(storage, 'a', async () => {
+    again = Promise.all([node.stop(), lead(node)])
+    await nextTurn()
+  })
+  await expect(node.propose('a')).rejects.toThrow('stopped')
+  await again
+  expect(`${(await load.mock.results[1]!.value).entries.at(-1)?.data}`).toBe('a')
 })
 
 test('a file loses its torn end, and nothing else', async () => {
