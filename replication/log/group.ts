@@ -481,6 +481,8 @@ export class Group {
       this.#agreed.push(ready.committed)
       this.#hand(ready.committed)
       this.#tellApplied()
+      // It was applied ahead, and has waited for a majority since this leader stopped running ahead.
+      if (ready.committed[0]!.index <= this.#passed) this.#answer()
       this.#runAhead()
     }
     this.#apply()

@@ -234,6 +234,27 @@ test('a leader that is replaced while its disk is busy does not run ahead with w
   expect(read(await kvOf(first), 'a')).toBe('shared')
 })
 
+test('a commit that was being applied ahead when that ended is answered once it is agreed', async () => {
+  await three()
+  nodes[0]!.group.campaign()
+  const { group, engine } = await leader()
+  group.awaits(new Set(), true)
+  isSent = ({ kind }) => kind !== 'appended'
+  const writeThen = engine.writeThen.bind(engine)
+  vi.spyOn(engine, 'writeThen').mockImplementation((batch, durability, done) => {
+    if (group.isAhead) group.awaits(new Set(), false)
+    writeThen(batch, durability, done)
+  })
+  const [index, done] = [group.last.index + 1, vi.fn()]
+  group.append(engine.createBatch(), done)
+  await until(() => group.applied === index || undefined)
+  expect(done).not.toHaveBeenCalled()
+  isSent = () => true
+  await until(() => group.commit === index || undefined)
+  await group.readBarrier()
+  expect(done).toHaveBeenCalledWith(undefined, index)
+})
+
 // ── Large commits ────────────────────────────────────────────────────────────────────────────────────────────────
 
 const ROWS = 40
