@@ -1,8 +1,10 @@
 /** A new copy takes the place of a folder's store, and of nothing else that is kept there. */
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { existsSync, linkSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
-import { storeFiles } from '../../server/cluster/store/pieces.ts'
+import { expect, onTestFinished, test } from 'vitest'
+import { FolderTaker, storeFiles } from '../../server/cluster/store/pieces.ts'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
 const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backups/monday', 'lost+found/#12']
@@ -30,4 +32,16 @@ test('certificates, settings and backups stay where they are', { timeout: LIMIT_
   await primary.kill()
   const known = [...(await storeFiles(primary.folder)), 'node.json', 'visitors']
   expect(readdirSync(primary.folder).filter((name) => !known.includes(name))).toEqual([])
+})
+
+test('a data file that another store shares by a hard link is not written over', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-copy-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const [own, other, bytes] = [join(folder, '000012.sst'), join(folder, 'other'), Buffer.from('new')]
+  writeFileSync(own, 'old')
+  linkSync(own, other)
+  const taker = new FolderTaker(folder)
+  await taker.begin([{ name: '000012.sst', bytes: bytes.length }])
+  await taker.take({ block: 0, bytes, sum: createHash('sha256').update(bytes).digest('hex') })
+  expect([own, other].map((path) => readFileSync(path, 'utf8'))).toEqual(['new', 'old'])
 })

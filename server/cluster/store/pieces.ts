@@ -8,7 +8,7 @@
  */
 import { createHash } from 'node:crypto'
 import { constants, existsSync } from 'node:fs'
-import { type FileHandle, open, readdir, rm } from 'node:fs/promises'
+import { type FileHandle, lstat, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
 import { sqlError } from '../../../sql/types/error.ts'
@@ -105,8 +105,11 @@ export class FolderTaker implements Taker {
 
   async begin(files: readonly StoreFile[]): Promise<Wanted | undefined> {
     const names = new Set(files.map(({ name }) => name))
-    for (const name of await storeFiles(this.#folder))
-      if (!names.has(name)) await rm(join(this.#folder, name), { recursive: true, force: true })
+    for (const name of await storeFiles(this.#folder)) {
+      const path = join(this.#folder, name)
+      // Pieces are written in place, and a store that was made from this one may share the file.
+      if (!names.has(name) || (await lstat(path)).nlink > 1) await rm(path, { recursive: true, force: true })
+    }
     // A node keeps the settings that it has.
     this.#files = files.filter(({ name }) => isOfStore(name) || !existsSync(join(this.#folder, name))).reverse()
     return (this.#wanted = await this.#next(0))
