@@ -38,7 +38,7 @@ export class Reads {
   beat(beatsMax: () => number): void {
     for (const [id, read] of this.#waiting) {
       // It is catching up, however long that takes.
-      if (read.index !== undefined && this.#raft.leader !== undefined) continue
+      if (read.index !== undefined && (this.#raft.hearsLeader || read.index <= this.#raft.log.committed)) continue
       if (++read.beats >= beatsMax()) {
         this.#waiting.delete(id)
         read.reject(notLeader(undefined, 'no leader has answered'))

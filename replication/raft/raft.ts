@@ -175,6 +175,11 @@ export class Raft {
     if (this.role === 'follower' && this.leader === node) this.#electionElapsed = 0
   }
 
+  /** Within an election's time. A learner never stands, so it keeps its `leader` however long that is silent. */
+  get hearsLeader(): boolean {
+    return this.leader !== undefined && this.#electionElapsed < this.#options.electionTicks
+  }
+
   /** Ticks until an election begins. */
   set patience(ticks: number) {
     this.#patience = ticks
@@ -530,9 +535,7 @@ export class Raft {
   /** False: the message is to be ignored. */
   #meetsLaterTerm(message: Message): boolean {
     if (message.kind === 'vote') {
-      const hearsLeader =
-        this.#options.checkQuorum && this.leader !== undefined && this.#electionElapsed < this.#options.electionTicks
-      if (hearsLeader && !message.isTransfer) return false
+      if (this.#options.checkQuorum && this.hearsLeader && !message.isTransfer) return false
       if (message.isTrial) return true
     }
     if (message.kind === 'vote-answer' && message.isTrial && message.isGranted) return true

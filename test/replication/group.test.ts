@@ -29,12 +29,14 @@ interface Node {
 let nodes: Node[] = []
 /** What all of them understand. */
 let version = VERSION
+let readMs = 10_000
 let failed: (error: Error, node: Node) => void = (error) => expect.fail(error.message)
 let replaced: (from: NodeId, node: Node) => void = () => expect.fail('nobody ran ahead')
 afterEach(() => {
   replaced = () => expect.fail('nobody ran ahead')
   isSent = () => true
   version = VERSION
+  readMs = 10_000
   failed = (error) => expect.fail(error.message)
   for (const { group } of nodes) group.close()
 })
@@ -63,6 +65,7 @@ function start(node: Node): void {
       },
       copyNeeded: () => expect.fail('nobody lags so far'),
       replaced: (from) => replaced(from, node),
+      readMs: () => readMs,
       aloneMs: () => 60_000,
       failed: (error) => failed(error, node),
       version: () => version,
@@ -158,6 +161,24 @@ test('a leader that is cut off stops answering before another one begins', async
   const asked = first.group.readBarrier()
   await until(() => second.group.surelyLeads || undefined)
   await expect(asked).rejects.toMatchObject({ reason: { kind: 'not-leader' } })
+})
+
+test('a learner that is catching up for a read gives up when its leader falls silent', async () => {
+  await three()
+  nodes[0]!.group.campaign()
+  const first = await leader()
+  const { id, group } = nodes.find((node) => node !== first)!
+  first.group.changeMembers({ steps: [{ kind: 'learner', node: id }], transition: 'auto' }, Buffer.alloc(0))
+  await until(() => group.members.learners.has(id) || undefined)
+  isSent = ({ kind, to }) => {
+    if (kind === 'read-answer') {
+      isSent = () => false
+      readMs = 300
+    }
+    return kind !== 'append' || to !== id
+  }
+  await put(await kvOf(first), 'a', 'one')
+  await expect(group.readBarrier()).rejects.toThrow('no leader has answered')
 })
 
 /** What was answered there before anybody else had it. */
