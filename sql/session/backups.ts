@@ -172,7 +172,11 @@ export class Backups {
       head.writeDoubleLE(open.reader.after, 8)
       return head
     }
-    const { batch, upTo } = await open.reader.next(WAIT_MS)
+    const { batch, upTo } = await open.reader.next(WAIT_MS).catch((error: unknown) => {
+      // It cannot go on: the next one begins the stretch again.
+      if (this.#readers.get(pid) === open) this.#leave(pid)
+      throw error
+    })
     head.writeDoubleLE(upTo ?? 0, 8)
     return Buffer.concat([head, batch])
   }

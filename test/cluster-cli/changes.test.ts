@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
 import { verifyBackup } from '../../cluster-cli/backup/restore.ts'
+import { Backups } from '../../sql/session/backups.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
@@ -136,6 +137,23 @@ test('a damaged length from before a backup does not hide the changes after it',
   writeFileSync(path, bytes)
   expect(await replayed(3, 4)).toBe('c')
   await expect(replayed(1, 4)).rejects.toThrow('is damaged')
+})
+
+test('a session that asks again after an error gets its changes', async () => {
+  const engine = openMemoryEngine()
+  const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+  onTestFinished(() => kv.close())
+  const backups = new Backups(kv, { folder: join(archive, 'checkpoints'), store: 'store' })
+  const after = (await backups.changes(1, 'copy', null)).readDoubleLE(8)
+  const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 1, lockTimeoutMs: () => 0 })
+  txn.beginStatement()
+  txn.put(statisticsKey(1, 1), Buffer.from('committed'))
+  await txn.commit()
+  vi.spyOn(engine, 'scan').mockImplementationOnce(() => {
+    throw new Error('out of reach')
+  })
+  await expect(backups.changes(1, 'copy', after)).rejects.toThrow('out of reach')
+  expect((await backups.changes(1, 'copy', after)).includes('committed')).toBe(true)
 })
 
 test('a position is told in two stretches, and a former one is kept until the copy has it', async () => {
