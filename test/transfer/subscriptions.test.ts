@@ -290,6 +290,67 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(emptied).toEqual(left)
   })
 
+  async function subscribe(table: string): Promise<void> {
+    await ask(publisher, `create publication ${table} for table ${table}`)
+    await ask(here, `${create} ${table} with (copy_data = false)`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription feed')))
+  }
+  const lastError = async () => `${await ask(here, 'select last_error from alopex_subscription.subscriptions')}`
+
+  test('changes no rows that only share the key of the one that is meant', async () => {
+    await ask(publisher, 'create table merged (id int primary key); insert into merged values (1)')
+    await ask(
+      here,
+      `create table merged (id int, shop text default 'theirs', primary key (id, shop));
+       insert into merged values (1, 'theirs'), (1, 'ours')`,
+    )
+    await subscribe('merged')
+    await ask(publisher, 'delete from merged')
+    await until(async () => (await lastError()) !== '' || (await ask(here, 'table merged')).length < 2)
+    expect(await ask(here, 'table merged')).toHaveLength(2)
+    expect(await lastError()).toContain('2 rows')
+  })
+
+  test('loses no delete after the key has become a generated column', async () => {
+    for (const server of [publisher, here])
+      await ask(server, 'create table doubled (id int primary key, twice int generated always as (2 * id) stored)')
+    await subscribe('doubled')
+    await ask(publisher, 'insert into doubled values (1)')
+    await untilAnswer(here, 'select id from doubled', [[1]])
+    await ask(
+      publisher,
+      `alter table doubled drop constraint doubled_pkey, add primary key (twice);
+       delete from doubled; insert into doubled values (2)`,
+    )
+    await until(async () => (await lastError()) !== '' || (await ask(here, 'table doubled')).length > 1)
+    expect(await lastError()).toContain('generated column')
+  })
+
+  test.each([
+    ['touched', '', 'update touched set own = 5'],
+    ['twins', '', 'delete from twins where own = 1'],
+    ['ownkey', 'primary key', 'update ownkey set own = 5'],
+  ])('finds a row without a key after waiting for a writer here: %s', async (name, key, write) => {
+    await ask(
+      publisher,
+      `create table ${name} (n int); alter table ${name} replica identity full; insert into ${name} values (1)`,
+    )
+    await ask(
+      here,
+      `create table ${name} (n int, own serial ${key}); insert into ${name} values (1)${name === 'twins' ? ', (1)' : ''}`,
+    )
+    await subscribe(name)
+    const holder = new pg.Client({ host: '127.0.0.1', port: here.port, user: 'postgres', database: 'postgres' })
+    await holder.connect()
+    onTestFinished(() => holder.end())
+    await holder.query(`begin; ${write}`)
+    await ask(publisher, `update ${name} set n = 2; insert into ${name} values (9)`)
+    await untilAnswer(here, 'select count(*)::int from pg_locks where not granted', [[1]])
+    await holder.query('commit')
+    await untilAnswer(here, `select max(n) from ${name}`, [[9]])
+    expect(await ask(here, `select n from ${name} order by 1`)).toEqual([[2], [9]])
+  })
+
   test('does not delete by the part of a key that is not generated', async () => {
     const table =
       'create table mails (team int, mail text, low text generated always as (lower(mail)) stored, primary key (team, low))'

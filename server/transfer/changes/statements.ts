@@ -7,33 +7,61 @@ import { literal, nameOf, quoted } from '../formats.ts'
 import { isRow } from './applier.ts'
 import type { Change, PartialRow } from './change.ts'
 import type { Table } from './tables.ts'
-import type { Target, Targets } from './targets.ts'
+import { mayTruncate, type Target, type Targets } from './targets.ts'
 
 const STATEMENTS_MAX = 200
 
+interface Statement {
+  readonly text: string
+  /** It is meant for one row of this table. */
+  readonly oneOf?: Table
+}
+
 export async function applyEach(here: pg.ClientBase, changes: readonly Change[], targets: Targets): Promise<void> {
-  for (let at = 0; at < changes.length; at += STATEMENTS_MAX) {
-    const statements: string[] = []
-    for (const change of changes.slice(at, at + STATEMENTS_MAX)) statements.push(await statementOf(change, targets))
-    await here.query(statements.join(';'))
+  const waiting: Statement[] = []
+  const finding = async (target: Target, old: PartialRow): Promise<string | undefined> => {
+    if (target.key.length > 0) return isRow(target.table, target.key, old)
+    await run(here, waiting.splice(0))
+    return await lockRow(here, target, old)
+  }
+  for (const change of changes) {
+    const { table } = change
+    if (change.kind === 'truncate') waiting.push({ text: await emptying(here, await targets.of(table)) })
+    else if (change.old === undefined) waiting.push({ text: inserting(table, change.row!) })
+    else {
+      requireWholeKey(table)
+      const { old, row } = change
+      const target = await targets.of(table)
+      const where = await finding(target, old)
+      if (where === undefined) continue
+      const texts =
+        row === undefined ? [`DELETE FROM ${rowsOf(target)} WHERE ${where}`] : updating(target, where, old, row)
+      waiting.push(...texts.map((text) => ({ text, oneOf: table })))
+    }
+    if (waiting.length >= STATEMENTS_MAX) await run(here, waiting.splice(0))
+  }
+  await run(here, waiting)
+}
+
+async function run(here: pg.ClientBase, statements: readonly Statement[]): Promise<void> {
+  if (statements.length === 0) return
+  const results = [await here.query(statements.map(({ text }) => text).join(';'))].flat()
+  for (const [place, { oneOf }] of statements.entries()) {
+    const count = results[place]!.rowCount ?? 0
+    if (oneOf !== undefined && count > 1)
+      throw new Error(`the publisher has changed one row of ${nameOf(oneOf)}, and ${count} rows have its key here`)
   }
 }
 
-async function statementOf(change: Change, targets: Targets): Promise<string> {
-  const { table } = change
-  if (change.kind === 'truncate') {
-    const rows = rowsOf(await targets.of(table))
-    return (await targets.mayTruncate(table)) ? `TRUNCATE ${rows}` : `DELETE FROM ${rows}`
-  }
-  const { old, row } = change
-  if (old === undefined) return inserting(table, row!)
+function requireWholeKey(table: Table): void {
   if (table.isHalfKeyed === true)
     throw new Error(
       `the key of ${nameOf(table)} has a generated column, which is not sent: subscribe anew after REPLICA IDENTITY FULL there`,
     )
-  const target = await targets.of(table)
-  return row === undefined ? `DELETE FROM ${rowsOf(target)} WHERE ${finding(target, old)}` : updating(target, old, row)
 }
+
+const emptying = async (here: pg.ClientBase, target: Target): Promise<string> =>
+  `${(await mayTruncate(here, target.table)) ? 'TRUNCATE' : 'DELETE FROM'} ${rowsOf(target)}`
 
 /** With its partitions, but not with tables that inherit from it. */
 const rowsOf = ({ table, isPartitioned }: Target): string => (isPartitioned ? nameOf(table) : `ONLY ${nameOf(table)}`)
@@ -44,20 +72,24 @@ const inserting = (table: Table, row: PartialRow): string =>
     ? `INSERT INTO ${nameOf(table)} DEFAULT VALUES`
     : `INSERT INTO ${nameOf(table)} (${table.columns.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE VALUES (${row.map(value).join(', ')})`
 
-/** Without a key: a row that is the same, else one that is equal. The publisher sends nothing when it gives a column another scale. */
-function finding(target: Target, old: PartialRow): string {
+/**
+ * Without a key: a condition for a row that is the same, else for one that is equal. The publisher sends nothing when it gives a column
+ * another scale. The row is locked first: a statement that had to wait for it would not find it by its ctid any more.
+ */
+async function lockRow(here: pg.ClientBase, target: Target, old: PartialRow): Promise<string | undefined> {
   const { table, key, columns, isPartitioned } = target
-  if (key.length > 0) return isRow(table, key, old)
-  const place = isPartitioned ? 'tableoid, ctid' : 'ctid'
-  const places = (where: string): string => `SELECT ${place} FROM ${rowsOf(target)} WHERE ${where}`
   const spelled = columns.flatMap(({ name, hasSpellings }) => (hasSpellings ? name : []))
-  const equal = spelled.length === 0 ? '' : ` UNION ALL ${places(isRow(table, key, old, spelled))}`
-  return `(${place}) = (${places(isRow(table, key, old))}${equal} LIMIT 1)`
+  for (const byEquality of spelled.length === 0 ? [[]] : [[], spelled]) {
+    const text = `SELECT tableoid::text, ctid::text FROM ${rowsOf(target)} WHERE ${isRow(table, key, old, byEquality)} LIMIT 1 FOR NO KEY UPDATE`
+    const [found] = (await here.query<{ tableoid: string; ctid: string }>(text)).rows
+    if (found !== undefined)
+      return `ctid = ${literal(found.ctid)}${isPartitioned ? ` AND tableoid = ${literal(found.tableoid)}` : ''}`
+  }
+  return undefined
 }
 
-function updating(target: Target, old: PartialRow, row: PartialRow): string {
+function updating(target: Target, where: string, old: PartialRow, row: PartialRow): readonly string[] {
   const { table, key, columns } = target
-  const where = finding(target, old)
   const columnOf = (name: string) => columns.find((column) => column.name === name)!
   const isCompared = (name: string): boolean =>
     key.length === 0 ? !columnOf(name).hasSpellings : key.some((each) => each.name === name)
@@ -71,13 +103,12 @@ function updating(target: Target, old: PartialRow, row: PartialRow): string {
     [...changed].flatMap(([name, text]) => (fixed.includes(name) === isFixed ? `${quoted(name)} = ${text}` : []))
   const [set, kept] = [equations(false), equations(true)]
   const update =
-    set.length === 0
-      ? 'SELECT'
-      : `UPDATE ${rowsOf(target)} SET ${set.join(', ')} WHERE ${[where, ...kept].join(' AND ')}`
+    set.length === 0 ? [] : [`UPDATE ${rowsOf(target)} SET ${set.join(', ')} WHERE ${[where, ...kept].join(' AND ')}`]
   if (kept.length === 0) return update
   // No UPDATE gives such a column a value: where it has changed, the row is written anew.
   const names = columns.map(({ name }) => name)
-  return `${update}; WITH old AS (DELETE FROM ${rowsOf(target)} WHERE ${where} AND (${kept.join(' AND ')}) IS NOT TRUE RETURNING *)
+  const anew = `WITH old AS (DELETE FROM ${rowsOf(target)} WHERE ${where} AND (${kept.join(' AND ')}) IS NOT TRUE RETURNING *)
     INSERT INTO ${nameOf(table)} (${names.map(quoted).join(', ')}) OVERRIDING SYSTEM VALUE
     SELECT ${names.map((name) => changed.get(name) ?? quoted(name)).join(', ')} FROM old`
+  return [...update, anew]
 }

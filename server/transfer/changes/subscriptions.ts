@@ -201,7 +201,9 @@ class Subscriber {
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
     const decoder = new Decoder((there) => {
       const table = tableOf(there)
-      return table && { ...table, isHalfKeyed: there.identity !== 'f' && halfKeyed.has(there.oid) }
+      // A key of which no column is sent may be newer than that list.
+      const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
+      return table && { ...table, isHalfKeyed }
     })
     const stream = new WalStream(publisher, startCommand(slot, publications, position), decoder, position)
     const keys = new Keys(here)

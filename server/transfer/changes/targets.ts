@@ -49,11 +49,6 @@ export class Targets {
     return this.#known.get(table)!
   }
 
-  /** Not while its checks may wait, nor without the tables that refer to it. */
-  async mayTruncate(table: Table): Promise<boolean> {
-    return (await this.#here.query(KEEPS_FROM_TRUNCATE, [nameOf(table)])).rowCount === 0
-  }
-
   async #read(there: Table): Promise<Target> {
     const name = nameOf(there)
     await this.#here.query(`LOCK ONLY ${name} IN ROW EXCLUSIVE MODE`)
@@ -70,6 +65,11 @@ export class Targets {
     )
     return { table, columns, key, isPartitioned: kind === 'p' }
   }
+}
+
+/** Not while its checks may wait, nor without the tables that refer to it. */
+export async function mayTruncate(here: pg.ClientBase, table: Table): Promise<boolean> {
+  return (await here.query(KEEPS_FROM_TRUNCATE, [nameOf(table)])).rowCount === 0
 }
 
 /** The publisher's columns, with the types that they have here. */
