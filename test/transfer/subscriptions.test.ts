@@ -297,6 +297,26 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
   }
   const lastError = async () => `${await ask(here, 'select last_error from alopex_subscription.subscriptions')}`
 
+  test('stops right before the transaction that does not fit, so that DDL can follow here', async () => {
+    for (const server of [publisher, here]) await ask(server, 'create table former (id int primary key)')
+    await subscribe('former')
+    const holder = new pg.Client({ host: '127.0.0.1', port: here.port, user: 'postgres', database: 'postgres' })
+    await holder.connect()
+    onTestFinished(() => holder.end())
+    await holder.query('begin; lock former')
+    await ask(publisher, 'insert into former values (1)')
+    await untilAnswer(here, 'select count(*)::int from pg_locks where not granted', [[1]])
+    const rename = 'alter table former rename to latter'
+    for (const text of ['insert into former values (2)', rename, 'insert into latter values (3)'])
+      await ask(publisher, text)
+    await untilAnswer(publisher, 'select sent_lsn >= pg_current_wal_flush_lsn() from pg_stat_replication', [[true]])
+    await holder.query('commit')
+    await until(async () => (await lastError()).includes('latter'))
+    expect(await ask(here, 'table former order by 1')).toEqual([[1], [2]])
+    await ask(here, rename)
+    await untilAnswer(here, 'table latter order by 1', [[1], [2], [3]])
+  })
+
   test('changes no rows that only share the key of the one that is meant', async () => {
     await ask(publisher, 'create table merged (id int primary key); insert into merged values (1)')
     await ask(

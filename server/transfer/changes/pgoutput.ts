@@ -33,12 +33,17 @@ export function statusUpdate(safe: Position, asks: boolean): Buffer {
   return message
 }
 
+const isData = (message: Buffer, letter: string): boolean => message[DATA_HEAD_BYTES] === letter.charCodeAt(0)
+export const isBegin = (message: Buffer): boolean => isData(message, 'B')
+export const isCommit = (message: Buffer): boolean => isData(message, 'C')
+/** Behind its letter, its flags and where its record begins. */
+export const endOf = (commit: Buffer): Position => commit.readBigUInt64BE(DATA_HEAD_BYTES + 10)
+
 /** It begins a transaction that was committed after this position, or says that the log has been read beyond it. */
 export function isBeyond(message: Buffer, at: Position): boolean {
   if (message.toString('latin1', 0, 1) === 'k') return message.readBigUInt64BE(1) > at
-  const isBegin = message.toString('latin1', DATA_HEAD_BYTES, DATA_HEAD_BYTES + 1) === 'B'
   // Where the record of its commit begins.
-  return isBegin && message.readBigUInt64BE(DATA_HEAD_BYTES + 1) >= at
+  return isBegin(message) && message.readBigUInt64BE(DATA_HEAD_BYTES + 1) >= at
 }
 
 /** A table as the source describes it, before its first change and after DDL. */
@@ -68,8 +73,7 @@ export class Decoder {
         return []
       case 'C':
         this.#isInTransaction = false
-        // Behind its flags and where its record begins.
-        return message.readBigUInt64BE(this.#at + 9)
+        return endOf(message)
       case 'R':
         this.#describe()
         return []

@@ -137,6 +137,8 @@ class Subscriber {
   readonly #clients = new Set<pg.Client>()
   #isStopped = false
   #name = ''
+  /** Transactions up to there have failed together. */
+  #singlyUpTo: Position = 0n
 
   constructor(openHere: () => Promise<pg.Client>, revision: string, log: Log) {
     this.#openHere = openHere
@@ -176,7 +178,7 @@ class Subscriber {
     return (await here.query(text, [this.#revision, why])).rowCount === 1
   }
 
-  /** Until the subscription is altered or dropped. */
+  /** Until the subscription is altered or dropped, or several transactions fail together. */
   async #follow(): Promise<void> {
     const here = this.#kept(await this.#openHere())
     const text = `SELECT name, connection, publications, slot, tables, position::text FROM ${SUBSCRIPTIONS} WHERE revision = $1`
@@ -205,9 +207,24 @@ class Subscriber {
       const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
       return table && { ...table, isHalfKeyed }
     })
-    const stream = new WalStream(publisher, startCommand(slot, publications, position), decoder, position)
+    const stream = new WalStream(
+      publisher,
+      startCommand(slot, publications, position),
+      decoder,
+      position,
+      this.#singlyUpTo,
+    )
+    await this.#apply(here, stream, position).catch((error: Error) => {
+      if (stream.severalUpTo === undefined) throw error
+      // Those before the one that fails have to get in first: they may not fit a table that has been altered to suit it.
+      this.#singlyUpTo = stream.severalUpTo
+      this.#log.debug(`subscription "${name}" tries its transactions one by one: ${error.message}`)
+    })
+  }
+
+  async #apply(here: pg.Client, stream: WalStream, after: Position): Promise<void> {
     const keys = new Keys(here)
-    for (let isFirst = true; ; await sleep(PACE_MS)) {
+    for (let position = after, isFirst = true; ; await sleep(position < this.#singlyUpTo ? 0 : PACE_MS)) {
       let piece = await stream.next(IDLE_MS)
       if (piece.changes.length === 0 && (piece.upTo === undefined || (piece.upTo === position && !isFirst))) continue
       // One statement there is many here: rows that swap their values fit each other only after the last.
