@@ -255,7 +255,8 @@ export class Migration {
       upTo = piece.upTo
       if (piece.isRedefined === true) await this.#compareDefinitions()
       if (!isBegun && piece.changes.length === 0 && (upTo ?? position) === position) return
-      if (!isBegun) await this.#to.query('BEGIN')
+      // A piece may end between two rows that swap their values.
+      if (!isBegun) await this.#to.query('BEGIN; SET CONSTRAINTS ALL DEFERRED')
       isBegun = true
       await this.#applier.apply(piece.changes, upTo !== undefined).catch(async (error: unknown) => {
         // A value may not fit because its column has another type by now.

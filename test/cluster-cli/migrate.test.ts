@@ -387,6 +387,32 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'viewed', 'table total')).toBe('1\n')
   })
 
+  test('rows swap their values under a deferrable constraint, in a transaction of many pieces', {
+    timeout: LIMIT_MS,
+  }, async () => {
+    await make(
+      'swapped',
+      `create table seats (id int primary key, n int unique deferrable); insert into seats values (1, 1), (2, 2);
+      create table emptied (like seats including all); insert into emptied table seats;
+      create table filler (id int primary key, body text)`,
+    )
+    const live = migrate('swapped', '--live')
+    await live.isCurrent()
+    await run(
+      source,
+      'swapped',
+      `begin; set constraints all deferred; update seats set n = 2 where id = 1; update emptied set n = 2 where id = 1;
+      insert into filler select k, repeat('x', 100000) from generate_series(1, 60) k;
+      update seats set n = 1 where id = 2; update emptied set n = 1 where id = 2;
+      set constraints all immediate; truncate emptied; commit`,
+    )
+    expect(await migrate('swapped', '--switch').ended).toEqual({
+      code: 0,
+      said: expect.stringContaining('switched after'),
+    })
+    expect(await run(target, 'swapped', 'table seats order by 1; table emptied')).toBe('1|2\n2|1\n')
+  })
+
   test('a last column that is made anew stops it', { timeout: LIMIT_MS }, async () => {
     await make('renewed', 'create table t (id int primary key, note text)')
     const live = migrate('renewed', '--live')

@@ -13,6 +13,7 @@ import { literal, nameOf, quoted } from '../formats.ts'
 import { BrokenOff, type Change, type PartialRow, type Row } from './change.ts'
 import { isAmong, type KeyColumn, Keys } from './keys.ts'
 import type { Table } from './tables.ts'
+import { mayTruncate } from './targets.ts'
 
 /** Of one statement, or one message of a COPY. */
 const ROWS_MAX = 500
@@ -30,6 +31,8 @@ export class Applier {
   readonly #gathered = new Map<Table, Gathered>()
   readonly #keys: Keys
   readonly #keyColumns = new Map<Table, readonly KeyColumn[]>()
+  /** In earlier pieces of this transaction: checks of their rows may be waiting for its end. */
+  readonly #written = new Set<Table>()
   #isNet = false
 
   constructor(client: pg.ClientBase) {
@@ -47,12 +50,15 @@ export class Applier {
     if (this.#isNet && !isWhole) return
     for (const [table, { added }] of this.#gathered)
       if (added.size > 0) await copyIn(this.#client, copyFrom(table), linesOf([...added.values()].flat()))
+    if (isWhole) this.#written.clear()
+    else for (const table of this.#gathered.keys()) this.#written.add(table)
     this.#gathered.clear()
   }
 
   async empty(table: Table): Promise<void> {
     this.#gathered.delete(table)
-    await this.#client.query(emptying(table))
+    const deletes = table.isReferenced || (this.#written.has(table) && !(await mayTruncate(this.#client, table)))
+    await this.#client.query(`${deletes ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`)
   }
 
   async #gather({ kind, table, old, row }: Exclude<Change, { kind: 'truncate' }>): Promise<void> {
@@ -100,9 +106,6 @@ const lacksRow = (table: Table): BrokenOff =>
 const cellOf = (table: Table, row: PartialRow, name: string): string => row[table.columns.indexOf(name)]!
 const keyOf = (table: Table, row: PartialRow): string =>
   JSON.stringify(table.key.length === 0 ? row : table.key.map((name) => cellOf(table, row, name)))
-
-/** TRUNCATE would want the tables that refer to it emptied too. */
-const emptying = (table: Table): string => `${table.isReferenced ? 'DELETE FROM' : 'TRUNCATE'} ONLY ${nameOf(table)}`
 
 /** A condition for that row; without a key, for one of those that are like it. */
 const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
