@@ -8,6 +8,7 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { comparison, functionCall } from '../../plan/calls.ts'
+import { collationOf, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
@@ -92,6 +93,12 @@ const isNull = (arg: Expression, negated: boolean): Expression => ({
 
 const constant = ({ type, typmod }: PartitionKey, value: Value): Expression => ({ kind: 'const', value, type, typmod })
 
+/** Bounds are compared as rows are routed: by the key's collation, which need not be the column's. */
+function collated({ collation, type, typmod }: PartitionKey, value: Expression): Expression {
+  if (collation === 0 || collation === (collationOf(value) ?? DEFAULT_COLLATION)) return value
+  return { kind: 'relabel', arg: value, display: 'implicit', type, typmod, collation }
+}
+
 /** The operator takes text where the key is varchar. */
 function operands(catalog: Catalog, operator: Oid, ...args: Expression[]): Expression[] {
   const row = catalog.operator(operator)!
@@ -106,7 +113,10 @@ function operands(catalog: Catalog, operator: Oid, ...args: Expression[]): Expre
 
 function compared(catalog: Catalog, key: PartitionKey, strategy: Strategy, left: Expression, value: Value): Expression {
   const operator = operatorsOf(catalog, key)[strategy]
-  return comparison(catalog.operator(operator)!, ...operands(catalog, operator, left, constant(key, value)))
+  return comparison(
+    catalog.operator(operator)!,
+    ...operands(catalog, operator, collated(key, left), constant(key, value)),
+  )
 }
 
 function operatorsOf(catalog: Catalog, key: PartitionKey): OrderOperators {
@@ -131,7 +141,7 @@ function anyOf(catalog: Catalog, key: PartitionKey, value: Expression, values: r
   if (catalog.typeRow(key.type)?.isArray === true)
     return or(values.map((each) => compared(catalog, key, 'eq', value, each)))
   const operator = operatorsOf(catalog, key).eq
-  const [left] = operands(catalog, operator, value)
+  const [left] = operands(catalog, operator, collated(key, value))
   const elements = values.map((each) => operands(catalog, operator, value, constant(key, each))[1]!)
   const elementType = elements[0]!.type
   const array: Expression = {
