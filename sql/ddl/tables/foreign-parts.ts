@@ -13,7 +13,8 @@ import { passNode } from '../../types/deadline.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
 import { constraintNames, nameAddition } from '../names.ts'
-import { firstRow, fullName, keyEquality, ownQuery, quoted } from '../query.ts'
+import { firstRow, fullName, ownQuery, quoted } from '../query.ts'
+import { keysMatch } from './validate.ts'
 
 /** The parts of a new foreign key. */
 export const addReferencedParts = (ddl: Ddl, tableOid: Oid, whole: ConstraintRow): void =>
@@ -127,16 +128,12 @@ async function requireUnreferenced(
   constraint: ConstraintRow,
 ): Promise<void> {
   const own = constraint.columns.map((number) => table.columns[number - 1]!)
-  const theirs = constraint.foreignKey!.columns.map((number) => partition.columns[number - 1]!)
-  const on = own.map(
-    (column, i) => `pk.${quoted(theirs[i]!.name)} ${keyEquality(ddl, theirs[i]!.type)} fk.${quoted(column.name)}`,
-  )
   const found = await firstRow(
     ddl,
     ownQuery(
       ddl,
       `SELECT ${own.map((column) => `fk.${quoted(column.name)}`).join(', ')} FROM ${table.partitioning === undefined ? 'ONLY ' : ''}${fullName(ddl, table)} fk ` +
-        `JOIN ${fullName(ddl, partition)} pk ON (${on.join(' AND ')}) LIMIT 1`,
+        `JOIN ${fullName(ddl, partition)} pk ON (${keysMatch(ddl, table, constraint)}) LIMIT 1`,
     ),
   )
   if (found === undefined) return

@@ -61,22 +61,7 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
   const target = ddl.editor.relation(key.table)!
   const own = constraint.columns.map((number) => table.columns[number - 1]!)
   const theirs = key.columns.map((number) => target.columns[number - 1]!)
-  // Keys are equal by the collation of the table that has them.
-  const collations = referencedCollations(ddl.editor, constraint)
-  const collate = (i: number): string => {
-    const isShared = [own[i]!, theirs[i]!].every(({ collation }) => collation === collations[i])
-    const row = isShared ? undefined : ddl.editor.collation(collations[i]!)
-    return row === undefined
-      ? ''
-      : ` COLLATE ${quoted(ddl.editor.namespace(row.namespace)?.name ?? 'pg_catalog')}.${quoted(row.name)}`
-  }
-  const on = own
-    .map((column, i) => {
-      const other = theirs[i]!
-      const cast = column.type === other.type ? '' : castFor(ddl, key.operators[i]!)
-      return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${cast}${collate(i)}`
-    })
-    .join(' AND ')
+  const on = keysMatch(ddl, table, constraint)
   const given = own
     .map((column) => `fk.${quoted(column.name)} IS NOT NULL`)
     .join(key.match === 'full' ? ' OR ' : ' AND ')
@@ -97,6 +82,30 @@ export async function validateForeignKey(ddl: Ddl, table: RelationRow, constrain
       detail: `Key (${own.map((column) => column.name).join(', ')})=(${values}) is not present in table "${target.name}".`,
     })
   })
+}
+
+/** As SQL: the row `fk` of the table refers to the row `pk`. */
+export function keysMatch(ddl: Ddl, table: RelationRow, constraint: ConstraintRow): string {
+  const key = constraint.foreignKey!
+  const target = ddl.editor.relation(key.table)!
+  const own = constraint.columns.map((number) => table.columns[number - 1]!)
+  const theirs = key.columns.map((number) => target.columns[number - 1]!)
+  // Keys are equal by the collation of the table that has them.
+  const collations = referencedCollations(ddl.editor, constraint)
+  const collate = (i: number): string => {
+    const isShared = [own[i]!, theirs[i]!].every(({ collation }) => collation === collations[i])
+    const row = isShared ? undefined : ddl.editor.collation(collations[i]!)
+    return row === undefined
+      ? ''
+      : ` COLLATE ${quoted(ddl.editor.namespace(row.namespace)?.name ?? 'pg_catalog')}.${quoted(row.name)}`
+  }
+  return own
+    .map((column, i) => {
+      const other = theirs[i]!
+      const cast = column.type === other.type ? '' : castFor(ddl, key.operators[i]!)
+      return `pk.${quoted(other.name)} ${keyEquality(ddl, other.type)} fk.${quoted(column.name)}${cast}${collate(i)}`
+    })
+    .join(' AND ')
 }
 
 /** To the type that a key's function compares. Left to itself, a query takes real for double precision, and char for text. */

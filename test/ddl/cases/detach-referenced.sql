@@ -1,0 +1,14 @@
+create table p (a char(3) primary key) partition by list (a);
+create table p1 partition of p default;
+create table f (a text references p);
+insert into p values ('a');
+insert into f values ('a ');
+alter table p detach partition p1;
+create table q (a text collate "en-x-icu" primary key) partition by list (a);
+create table q1 partition of q default;
+create table g (a text collate "C" references q);
+insert into q values ('a');
+insert into g values ('a');
+alter table q detach partition q1;
+delete from g;
+alter table q detach partition q1;
