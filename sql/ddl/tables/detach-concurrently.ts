@@ -10,16 +10,17 @@
 import type { AlterTableCmd } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
-import { ancestorsOf, partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { ancestorsOf, columnsIn, partitionsBelow, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { mayCommitOnItsWay } from '../../session/control.ts'
 import { sqlError } from '../../types/error.ts'
-import { beginDdl, current, type Ddl, lockRelation, update } from '../context.ts'
+import { beginDdl, current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
 import { nextTransaction, untilUnseen, untilUnused } from '../indexes/index-concurrently.ts'
 import { detach, requirePartition } from './attach.ts'
 import { append } from './constraint-rows.ts'
 import { checkName, usedColumns } from './constraints.ts'
 import { releasePartition } from './foreign-parts.ts'
+import { inChild } from './inherit.ts'
 
 export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
   if (!mayCommitOnItsWay(ddl.session, ddl.call, 'ALTER TABLE ... DETACH CONCURRENTLY'))
@@ -34,6 +35,7 @@ export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command:
       hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
     })
   }
+  await lockPartitions(ddl, child.oid, 'share-update-exclusive')
   await releasePartition(ddl, child)
   keepBound(ddl, child)
   update(ddl, { ...current(ddl, child.oid), detaching: true })
@@ -65,7 +67,7 @@ export async function finalizeDetach(ddl: Ddl, parent: RelationRow, command: Alt
   await detach(ddl, parent, child)
 }
 
-/** The bound stays as a CHECK constraint, unless it is a hash, which would name the partitioned table. */
+/** The bound stays as a CHECK constraint, on all levels, unless it is a hash, which would name the partitioned table. */
 function keepBound(ddl: Ddl, child: RelationRow): void {
   if ([child, ...ancestorsOf(ddl.editor, child)].some(({ bound }) => bound?.kind === 'hash')) return
   const check = partitionConstraint(ddl.editor, child)
@@ -74,14 +76,21 @@ function keepBound(ddl: Ddl, child: RelationRow): void {
     child.constraints.some((each) => each.check !== undefined && sameExpression(each.check, check))
   )
     return
-  append(ddl, child.oid, {
-    oid: ddl.editor.nextOid(),
-    name: checkName(ddl, child, check),
-    type: 'c',
-    columns: usedColumns(check),
-    check,
-    deferrable: false,
-    initiallyDeferred: false,
-    validated: true,
-  })
+  const family = [child, ...partitionsBelow(ddl.editor, child)]
+  // A name that none of them has, whatever its schema.
+  const name = checkName(ddl, { ...child, constraints: family.flatMap((each) => each.constraints) }, check)
+  for (const table of family) {
+    const own = inChild(check, columnsIn(child, table))
+    append(ddl, table.oid, {
+      oid: ddl.editor.nextOid(),
+      name,
+      type: 'c',
+      columns: usedColumns(own),
+      check: own,
+      deferrable: false,
+      initiallyDeferred: false,
+      validated: true,
+      ...(table === child ? {} : { inheritance: { count: 1, local: false } }),
+    })
+  }
 }

@@ -1,0 +1,10 @@
+create table p (a int, b int) partition by list (a);
+create table middle partition of p for values in (1) partition by list (b);
+create table leaf (like p);
+alter table middle attach partition leaf default;
+alter table p detach partition middle concurrently;
+select conrelid::regclass, conkey, coninhcount, conislocal from pg_constraint where conname = 'middle_a_check' order by 1;
+insert into leaf (a, b) values (2, 1);
+insert into middle values (1, 2);
+alter table middle drop constraint middle_a_check;
+insert into middle values (2, 1);
