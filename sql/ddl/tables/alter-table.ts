@@ -305,8 +305,10 @@ async function runOnAll(
   if (isNamed && table.kind === 'r') checkFamily(ddl, table, command, only)
   await run(ddl, oid, command, node)
   if (!only) await switchCopies(ddl, table, command)
-  if (only || !REACHES_CHILDREN.has(command.subtype!)) return
+  if (!REACHES_CHILDREN.has(command.subtype!)) return
   const validated = command.subtype === 'AT_ValidateConstraint' ? constraintNamed(table, command.name!) : undefined
+  // A foreign key is about the partitions' rows, also with ONLY.
+  if (only && validated?.type !== 'f') return
   if (validated?.noInherit === true || (validated?.type === 'f' && table.partitioning === undefined)) return
   for (const child of await childrenOf(ddl, table, lockOf(node))) {
     // A partition's copy of a foreign key may have another name.
