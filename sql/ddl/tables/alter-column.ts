@@ -252,7 +252,7 @@ async function alterTypesIn(
   const stale = indexes.filter((each) => isStale(ddl, each, changed)).map(({ oid }) => oid)
   if (rewritten.length > 0) await convertRows(ddl, table, rewritten, since)
   else await refillIndexes(ddl, table.oid, stale)
-  await validateColumns(ddl, current(ddl, table.oid), changed)
+  await validateColumns(ddl, unchanged, current(ddl, table.oid), changed)
   return changed
 }
 
@@ -356,12 +356,21 @@ async function convertRows(ddl: Ddl, table: RelationRow, changes: readonly Retyp
   await (isInPlaceThere ? reorderTable : rewriteTable)(ddl, table, current(ddl, table.oid), converted, since)
 }
 
-async function validateColumns(ddl: Ddl, now: RelationRow, columns: readonly number[]): Promise<void> {
+async function validateColumns(
+  ddl: Ddl,
+  before: RelationRow,
+  now: RelationRow,
+  columns: readonly number[],
+): Promise<void> {
   const changed = (number: number): boolean => columns.includes(number)
   for (const column of now.columns)
     if (column.notNull && changed(column.number)) await validateNotNull(ddl, now, column)
   for (const constraint of now.constraints) {
-    if (constraint.type === 'c' && constraint.validated && usedColumns(constraint.check!).some(changed))
+    const { oid, check, validated } = constraint
+    if (check === undefined || !validated) continue
+    // The same values may go to another function of the same name now.
+    const former = before.constraints.find((each) => each.oid === oid)?.check ?? check
+    if (usedColumns(check).some(changed) || callsIn(former).join() !== callsIn(check).join())
       await validateCheck(ddl, now, constraint)
   }
 }
