@@ -7,6 +7,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableCondition, canCoerce, errorAt, findBinaryOperator, namesOf, typeName } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, ForeignKeyAction, IndexKey, RelationRow } from '../../catalog/catalog.ts'
 import { columnAllows, securable } from '../../catalog/privileges/privileges.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
@@ -236,7 +237,9 @@ async function useIndex(ddl: Ddl, table: RelationRow, node: Constraint, primary:
       detail: 'Cannot create a primary key or unique constraint using such an index.',
     })
   index.index!.keys.forEach((key, i) => {
-    if (key.descending || key.nullsFirst) {
+    const { collation } = table.columns[key.column - 1]!
+    const admitsEquals = key.collation !== collation && !hasByteEquality(ddl.editor, collation || undefined)
+    if (key.descending || key.nullsFirst || admitsEquals) {
       throw sqlError('42809', `index "${index.name}" column number ${i + 1} does not have default sorting behavior`, {
         detail: 'Cannot create a primary key or unique constraint using such an index.',
       })
