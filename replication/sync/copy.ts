@@ -63,7 +63,7 @@ export interface Note {
   /** found: the row was there when its table began to sync, with `values`. check: the table's columns have changed. */
   readonly operation: 'insert' | 'update' | 'delete' | 'found' | 'check'
   readonly at: number
-  /** Those that an update has changed. */
+  /** Those that an update has changed. Of `found`: those that begin to sync, unless all do. */
   readonly columns?: readonly string[]
   readonly values?: Values
   /** Of the delete and the insert that a changed key makes: the other one's. */
@@ -282,7 +282,13 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
         const known = valueIn(draft.writes, column)
         if (known === undefined) draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
         // It may be no default: the program could write it while it did not sync.
-        if (notes.at(-1)?.operation === 'found' && rule === 'last writer' && known !== value)
+        const last = notes.at(-1)
+        if (
+          last?.operation === 'found' &&
+          last.columns?.includes(column) !== false &&
+          rule === 'last writer' &&
+          known !== value
+        )
           draft.add({ column, kind: 'value', value, at, rank: DROPPED_RANK })
       }
       if (shown === undefined || areEqual(rule, shown, value)) continue

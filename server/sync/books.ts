@@ -55,7 +55,12 @@ export function noteOf({ operation, columns, found, at }: StoredNote): Note {
   if ((operation === 'insert' || operation === 'delete') && columns !== null)
     return { operation, at, otherKey: columns[0]! }
   if (operation !== 'check' || columns === null)
-    return { operation, at, columns: columns ?? [], ...(found !== null && { values: new Map(Object.entries(found)) }) }
+    return {
+      operation,
+      at,
+      ...(columns !== null && { columns }),
+      ...(found !== null && { values: new Map(Object.entries(found)) }),
+    }
   const [kind, column, detail, value = null] = columns as [Alteration['kind'], string, string, (string | null)?]
   const alteration: Alteration =
     kind === 'renamed'

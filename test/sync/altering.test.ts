@@ -440,3 +440,17 @@ test.each([
   expect((await agreed([a, b], values)).join(' ')).toBe('b a a b')
   expect(await agreed([a, b], listed)).toEqual([])
 })
+
+test('a default that loses is no conflict because a counter was declared beside it', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t VALUES (1)')
+  await inSync(a)
+  for (const { database } of [a, b])
+    await database.execute(
+      `ALTER TABLE t ADD v text DEFAULT 'new', ADD n int DEFAULT 0; ALTER TABLE t SET (alopex.sync_counters = n)`,
+    )
+  await b.sql(`UPDATE t SET v = 'done'`)
+  await inSync(a)
+  expect((await agreed([a, b], 'SELECT v FROM t')).join()).toBe('done')
+  expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([])
+})

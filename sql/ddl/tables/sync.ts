@@ -81,12 +81,9 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
   if (ddl.editor.namespaceByName(SYNC_SCHEMA) === undefined) await run(ddl, syncSchema())
   const args = [name, JSON.stringify(after), ...key.map((column) => column.name)]
   await run(ddl, syncTriggers(target, args.map(quoteLiteral).join(', ')))
-  if (
-    before === undefined ||
-    after.counters.some((column) => !before.counters.includes(column)) ||
-    before.except.some((column) => !after.except.includes(column))
-  )
-    await run(ddl, noteRows(ddl, current(ddl, oid), 'found'))
+  const joining = before?.except.filter((column) => !after.except.includes(column))
+  if (joining?.length !== 0 || after.counters.some((column) => !before?.counters.includes(column)))
+    await run(ddl, noteRows(ddl, current(ddl, oid), 'found', joining))
   if (before === undefined) await warnOfOtherKeys(ddl, current(ddl, oid))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
     warning(ddl, '01000', `peers will give the same "${key[0]!.name}" to different rows of "${table.name}"`, {
@@ -246,14 +243,19 @@ export function valueText({ editor }: Ddl, { name, type, typmod }: ColumnRow): s
 }
 
 /** The rows that are there go into the outbox with their values, which counters start from. Of a table that syncs. */
-export function noteRows(ddl: Ddl, table: RelationRow, operation: 'found' | 'check'): string {
+export function noteRows(
+  ddl: Ddl,
+  table: RelationRow,
+  operation: 'found' | 'check',
+  joining?: readonly string[],
+): string {
   const [name, , ...key] = argumentsOf(table)!
   const left = [...key, ...declarationOf(table)!.except]
   const columns = table.columns.filter(
     (each) => !each.dropped && each.generated === undefined && !left.includes(each.name),
   )
-  return `INSERT INTO alopex_sync.outbox (table_name, key, operation, found)
-    SELECT ${quoteLiteral(name!)}, ${keyText(key)}, '${operation}',
+  return `INSERT INTO alopex_sync.outbox (table_name, key, operation, columns, found)
+    SELECT ${quoteLiteral(name!)}, ${keyText(key)}, '${operation}', ${joining ? textArray(joining.map(quoteLiteral)) : 'NULL'},
       pg_catalog.jsonb_object(${textArray(columns.map(({ name }) => quoteLiteral(name)))}, ${textArray(columns.map((each) => valueText(ddl, each)))})
     FROM ONLY ${fullName(ddl, table)}`
 }
