@@ -147,7 +147,8 @@ function databaseOpener(
       foundCluster,
       steering,
       backups: {
-        folder: join(path, 'backup'),
+        // Emptied at each start, so by a name that nobody gives to what they keep.
+        folder: join(path, 'checkpoints.tmp'),
         store: readFileSync(join(path, 'IDENTITY'), 'utf8').trim(),
         settings: systemFileOf(path),
         checkFile: checkDataFile,

@@ -69,7 +69,7 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   const isNew = identity === undefined
   let joined: Joined | undefined
   if (identity === undefined && primary !== undefined) {
-    if (existsSync(folder) && readdirSync(folder).length > 0)
+    if (existsSync(folder) && readdirSync(folder).some((entry) => entry !== 'lost+found'))
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
     const port = options.clusterPort ?? (await freePortApartFrom(options.clientPorts))
     const newcomer = { ...newcomerOf(options, name), port, takesSystem: true as const }

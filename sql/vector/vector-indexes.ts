@@ -186,7 +186,7 @@ class Registry implements VectorIndexes {
       throw error
     }
     // What a crash left of indexes that were dropped. A tenant's are named after their index.
-    for (const file of files)
+    for (const file of files.filter((name) => name.includes('.graph')))
       if (!kept.has(file.replace(/-t[0-9a-f]+\.graph$/, '.graph'))) this.#ended(rm(join(folder, file), { force: true }))
   }
 

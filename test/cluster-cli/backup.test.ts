@@ -93,7 +93,9 @@ test('a backup while others write holds all that was acknowledged before it, and
   } finally {
     await other.dispose()
   }
-  expect(existsSync(join(server.folder, 'backup')) ? readdirSync(join(server.folder, 'backup')) : []).toEqual([])
+  expect(
+    existsSync(join(server.folder, 'checkpoints.tmp')) ? readdirSync(join(server.folder, 'checkpoints.tmp')) : [],
+  ).toEqual([])
 })
 
 test('the second backup copies what is new; older ones go with --keep', async () => {

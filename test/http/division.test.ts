@@ -50,9 +50,9 @@ test('blocks are pushed in order, once, and before the node is listed', { timeou
   expect((await ingest(b, { files }, basic('app'))).status).toBe(403)
   expect((await ingest(b, { files }, { via: '1.1 elsewhere' })).status).toBe(401)
   expect((await ingest(a, { files })).status).toBe(409)
-  for (const name of ['../x', '.', 'node.json', 'incoming', 'unfinished-copy'])
+  for (const name of ['../x', '.', 'node.json', 'incoming.tmp', 'unfinished-copy'])
     expect([name, (await ingest(b, { files: [{ name, bytes: 1 }] })).status]).toEqual([name, 400])
-  expect(existsSync(join(b.folder, 'incoming'))).toBe(false)
+  expect(existsSync(join(b.folder, 'incoming.tmp'))).toBe(false)
 
   // The newcomer dies with two whole blocks.
   let large = 0
@@ -85,7 +85,7 @@ test('blocks are pushed in order, once, and before the node is listed', { timeou
   expect(blocks.length - sent.length).toBeGreaterThanOrEqual(2)
   expect(await sql(b, SUM)).toEqual(await sql(a, SUM))
   expect(await names(a)).toEqual(['a', 'b'])
-  expect(existsSync(join(b.folder, 'incoming'))).toBe(false)
+  expect(existsSync(join(b.folder, 'incoming.tmp'))).toBe(false)
 
   const tips = new Set<string>()
   for (const at of [a, b, a, b]) {
@@ -112,12 +112,12 @@ test('a whole store is taken only from a cluster that lets the node in', { timeo
   )
   expect((await divide(a, forging)).json.error.message).toMatch(/does not let this node in/)
   expect(await sql(b, `select to_regclass('t'), pg_is_in_recovery()`)).toEqual([[null, false]])
-  expect(existsSync(join(b.folder, 'incoming'))).toBe(false)
+  expect(existsSync(join(b.folder, 'incoming.tmp'))).toBe(false)
 
   // Somebody begins to use it.
   const used = await proxyTo(b, async ({ block }) => block === 1 && (await sql(b, 'create table mine ()')))
   expect((await divide(a, used)).json.error.message).toMatch(/has data/)
-  expect(existsSync(join(b.folder, 'incoming'))).toBe(false)
+  expect(existsSync(join(b.folder, 'incoming.tmp'))).toBe(false)
   await sql(b, 'drop table mine')
 
   // More is written than the log keeps.

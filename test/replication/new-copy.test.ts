@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { FolderTaker, storeFiles } from '../../server/cluster/store/pieces.ts'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
-const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backups/monday', 'lost+found/#12']
+const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backup/1', 'incoming/a.csv', 'lost+found/#12']
 
 test('certificates, settings and backups stay where they are', { timeout: LIMIT_MS }, async () => {
   const startNode = nodeStarter()
@@ -27,6 +27,14 @@ test('certificates, settings and backups stay where they are', { timeout: LIMIT_
     expect(OTHERS.filter((path) => existsSync(join(folder, path)))).toEqual(OTHERS)
   }
   await expect.poll(() => existsSync(join(folder, 'replaced-once.lost')), { timeout: LIMIT_MS }).toBe(true)
+
+  await replica.kill()
+  const vectors = join(folder, 'vector', 'embeddings.csv')
+  mkdirSync(dirname(vectors), { recursive: true })
+  writeFileSync(vectors, '')
+  await replica.start()
+  await untilAnswer(replica, 'select n from kept', [[7]])
+  expect(existsSync(vectors)).toBe(true)
 
   // Whatever else a server makes there is known as its store's.
   await primary.kill()

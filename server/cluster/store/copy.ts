@@ -45,7 +45,7 @@ export interface Address {
 }
 
 /** In a node's folder: a store that is pushed to it. */
-export const INCOMING = 'incoming'
+export const INCOMING = 'incoming.tmp'
 /** A node that is frozen accepts connections and says nothing. */
 const CONNECT_MS = 10_000
 /** For one piece of a copy, or for the primary to get its files ready. */
