@@ -131,7 +131,10 @@ export function* lockAndRead(
   let isThere = false
   if (granted === false) {
     // Someone else is at it; one that is only being inserted is not waited for.
-    if (txn.getSeen(key) === undefined) return undefined
+    if (txn.getSeen(key) === undefined) {
+      txn.noteRead(key)
+      return undefined
+    }
     isThere = !txn.hasWritten(key)
     awaitsChange = point.strength === 'key-share' && !txn.isChanged(key)
     const promise = txn.lock(key, point.strength, 'wait', changes)
