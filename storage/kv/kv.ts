@@ -355,11 +355,13 @@ export interface Txn {
   /** Own writes merged in, as they were when the scanner was opened: later ones stay out of it. It keeps its snapshot when the transaction takes another. `countOnly`: pages may count rows and hold none. */
   scan(span: Span, options?: SpanOptions): Scanner
   /** As `get`, but the newest committed version instead of the snapshot's: for unique and foreign-key checks after locking, whose locks keep it true. No read that SERIALIZABLE knows of. */
-  getNewest(key: Key): Found | undefined
+  getNewest(key: Key, at?: Timestamp): Found | undefined
   /** The same without what others have committed since the snapshot: tells a key that never was there from one that is gone. */
   getSeen(key: Key): Found | undefined
   /** As `scan`, at the newest committed state: for foreign-key checks; as with `getNewest`. */
   scanNewest(span: Span): Scanner
+  /** The state that `scanNewest` would read now. Within the statement, `getNewest` can go on reading `at` it. */
+  readonly newest: Timestamp
   /** As `scan`, with what `hideWrites` hides. No read that SERIALIZABLE knows of. */
   scanSeen(span: Span): Scanner
   /** True when some committed key or own write lies in the span, whatever the snapshot (bulk uniqueness check). */

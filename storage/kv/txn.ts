@@ -357,13 +357,17 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.#supersedes = true
   }
 
-  getNewest(key: Key): Found | undefined {
+  get newest(): Timestamp {
+    return this.#store.range.visible
+  }
+
+  getNewest(key: Key, at = this.newest): Found | undefined {
     if (key === this.#lockedInVain) this.#lockedInVain = undefined
     if (this.#writes !== undefined) {
       const own = this.#writes.lookup(key)
       if (own !== undefined) return foundIn(this.#writes, own)
     }
-    return this.#noted(key, this.#store.range.get(key, this.#store.range.visible))
+    return this.#noted(key, this.#store.range.get(key, at))
   }
 
   getSeen(key: Key): Found | undefined {

@@ -425,8 +425,10 @@ function* newestRows(x: Execution, span: Span, read: ChildReader): Generator<Chi
 }
 
 function* rowsOfEntries(x: Execution, span: Span, read: ChildReader): Generator<Child | undefined, void, undefined> {
+  // Rows as old as their entries: during a pause others may give a child another key, where the scan does not see it.
+  const { newest } = x.txn
   for (const key of entriesIn(x, span)) {
-    const found = x.txn.getNewest(key)
+    const found = x.txn.getNewest(key, newest)
     const row = found && read(found.buffer, found.start)
     yield found && row && { key, row, version: found.timestamp }
   }
