@@ -300,10 +300,10 @@ export class LockTable {
     return { held: owner.held[this.number].length, grown: owner.grown[this.number].length }
   }
 
-  /** Lets go of what the owner took since the mark, but for the targets that it keeps. */
+  /** Lets go of what the owner took since the mark, but for the targets that it keeps, in the mode that it first had. */
   releaseSince(owner: LockOwner, mark: LocksMark, keeps: (target: string) => boolean): void {
     const grown = owner.grown[this.number].splice(mark.grown)
-    for (const { target, mask } of grown.reverse()) if (!keeps(target)) this.#shrink(owner, target, mask)
+    for (const { target, mask } of grown.reverse()) this.#shrink(owner, target, mask)
     const targets = owner.held[this.number]
     const since = targets.splice(mark.held)
     for (const target of since) {
