@@ -66,11 +66,13 @@ const BACKLOG_BYTES_MAX = 256 * 1024
 const MESSAGES_PER_TURN = 1000
 /** How long a client may take to read the last message before its socket is destroyed. */
 const FAREWELL_MS = 2000
-/** How long a session that is terminated waits for the primary's answer to what it has passed on. */
+/** How long a session that is terminated waits for the primary's answer to what it has passed on, or for its client to read. */
 const LAST_ANSWERS_MS = 2000
 
 /** Errors of these messages skip to Sync; those of the others are followed by ReadyForQuery. */
 const EXTENDED = new Set([BIND, CLOSE, DESCRIBE, EXECUTE, FLUSH, PARSE])
+/** Part of the work for these is done outside of the session, and may fail there. */
+const BESIDE_SESSION = new Set([DESCRIBE, FUNCTION_CALL])
 
 const SYNC_MESSAGE = Buffer.from([SYNC, 0, 0, 0, 4])
 
@@ -102,6 +104,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** 'closing' after the message that is being answered; 'closed' when nothing more goes in or out. */
   #state: 'open' | 'closing' | 'closed' = 'open'
   #farewell: SqlError | undefined
+  #stopWaitingForClient: (() => void) | undefined
   #message = 0
   #copy: CopySource | undefined
   #relay: Relay | undefined
@@ -124,11 +127,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#log = log
     this.#onClose = onClose
     this.sink = new WireSink(wire.output, this)
-    this.idleSink = new IdleSink(this.sink, wire.output, (error) => {
-      // A client that does not read will hardly get as far as the error.
-      if (this.#state === 'open') log.fatal({ process: this.#session?.pid }, error.message)
-      this.terminate(error)
-    })
+    this.idleSink = new IdleSink(this.sink, wire.output, (error) => this.giveUp(error))
   }
 
   get session(): Session | undefined {
@@ -254,7 +253,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       } catch (error) {
         waiting = this.#failed(error)
       }
-      if (waiting === undefined) waiting = this.#output.crowded() ? this.#output.flow() : undefined
+      if (waiting === undefined) waiting = this.#output.crowded() ? this.#untilRead() : undefined
       if (waiting !== undefined) {
         this.#wait(waiting)
         return
@@ -273,6 +272,16 @@ export class Connection implements CopyHost, Lendable, Pumped {
       this.#output.flushDue()
       this.#unpause()
     }
+  }
+
+  /** Between messages no statement runs that could be interrupted, so `terminate` has to end this wait itself. */
+  #untilRead(): Promise<void> | undefined {
+    const read = this.#output.flow()
+    if (read === undefined) return undefined
+    return new Promise((resolve, reject) => {
+      this.#stopWaitingForClient = resolve
+      read.then(resolve, reject)
+    })
   }
 
   /** Goes on when `waiting` has settled; `#busy` stays true until then. */
@@ -387,8 +396,10 @@ export class Connection implements CopyHost, Lendable, Pumped {
     })
     const resultFormat = readFormat(body)
     body.finish()
+    decodeTexts(values, formats, body)
     this.sink.begin(true, '')
-    const answer = await callFunction(this.#session!, this.sink, { function: fn, formats, values, resultFormat })
+    const call = { function: fn, formats, values, resultFormat, encode: this.#output.encode }
+    const answer = await callFunction(this.#session!, this.sink, call)
     messages.functionCallResponse(this.#output.to, answer)
     this.#ready()
   }
@@ -433,13 +444,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       const wanted = this.#session!.parameterCount(statement) ?? count
       throw wanted === count ? error : new MessageError('08P01', wrongCount(statement, count, wanted))
     }
-    const { decode } = body
-    if (decode !== undefined) {
-      for (let i = 0; i < count; i++) {
-        const bytes = values[i]
-        if (bytes != null && messages.formatOf(formats, i) === 0) values[i] = Buffer.from(decode(bytes))
-      }
-    }
+    decodeTexts(values, formats, body)
     const waiting = this.#session!.bind(portal, statement, formats, values, resultFormats)
     if (waiting !== undefined) return waiting.then(() => messages.bindComplete(this.#output.to))
     messages.bindComplete(this.#output.to)
@@ -630,8 +635,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
       this.#end(error)
       return undefined
     }
-    // The session puts itself in order after its own errors; these it has not seen, or did not expect.
-    const unseen = foreign || error instanceof MessageError
+    // The session puts itself in order after its own errors; these it may not have seen, or did not expect.
+    const unseen = foreign || error instanceof MessageError || BESIDE_SESSION.has(this.#message)
     try {
       if (unseen) session.fail()
       messages.errorResponse(this.#output.to, error)
@@ -659,6 +664,12 @@ export class Connection implements CopyHost, Lendable, Pumped {
     return sqlError('XX000', `internal error: ${error.message}`)
   }
 
+  giveUp(error: Error): void {
+    // A client that does not read will hardly get as far as the error.
+    if (this.#state === 'open') this.#log.fatal({ process: this.#session?.pid }, error.message)
+    this.terminate(error)
+  }
+
   /** The session or the server wants the connection to end: now when it is idle, else after the message being answered. */
   terminate(error: Error, lastAnswersMs = LAST_ANSWERS_MS): void {
     this.#lastAnswersMs = lastAnswersMs
@@ -667,6 +678,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       this.#farewell ??= farewell
       if (this.#state === 'open') this.#state = 'closing'
       this.#absence?.away.recall()
+      if (this.#stopWaitingForClient !== undefined) setTimeout(this.#stopWaitingForClient, lastAnswersMs).unref()
     } else this.#endWhenAnswered(farewell)
   }
 
@@ -755,6 +767,13 @@ export class Connection implements CopyHost, Lendable, Pumped {
     }
     this.#onClose()
   }
+}
+
+/** Turns those that are in text format from the client's character set into UTF-8. */
+function decodeTexts(values: (Buffer | null)[], formats: readonly Format[], { decode }: Body): void {
+  if (decode === undefined) return
+  for (const [i, bytes] of values.entries())
+    if (bytes !== null && messages.formatOf(formats, i) === 0) values[i] = Buffer.from(decode(bytes))
 }
 
 const nextTurn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))

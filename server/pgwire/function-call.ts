@@ -3,7 +3,7 @@
  * is the SELECT of that function, and its only row.
  */
 import type { Format, Session, Sink } from '../../sql/session/session.ts'
-import { createByteWriter } from '../../sql/types/bytes.ts'
+import { createByteWriter, type ResettableByteWriter } from '../../sql/types/bytes.ts'
 import { type Notice, sqlError } from '../../sql/types/error.ts'
 import type { Value } from '../../sql/types/value.ts'
 import type { Oid } from '../../storage/keys/brand.ts'
@@ -13,6 +13,7 @@ export interface FunctionCall {
   readonly formats: readonly Format[]
   readonly values: readonly (Buffer | null)[]
   readonly resultFormat: Format
+  readonly encode: ResettableByteWriter['encode']
 }
 
 /** No client can give a statement this name. */
@@ -63,6 +64,7 @@ export async function callFunction(session: Session, sink: Sink, call: FunctionC
   const { value } = receiver
   const type = fields![0]!.type
   const to = createByteWriter()
+  to.encode = call.encode
   if (value !== null) {
     if (call.resultFormat === 1) type.send(value, to, session.typeContext)
     else to.text(type.output(value, session.typeContext))

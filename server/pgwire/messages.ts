@@ -126,8 +126,10 @@ export function copyData(to: To, bytes: Uint8Array): void {
 
 export function parameterStatus(to: To, name: string, value: string): void {
   const at = beginMessage(to, 0x53)
-  string(to, name)
-  string(to, value)
+  leniently(to, () => {
+    string(to, name)
+    string(to, value)
+  })
   endMessage(to, at)
 }
 
@@ -139,11 +141,13 @@ export function backendKeyData(to: To, pid: number, secret: number): void {
 }
 
 export function notificationResponse(to: To, pid: number, channel: string, payload: string): void {
-  const at = beginMessage(to, 0x41)
-  to.int32(pid)
-  string(to, channel)
-  string(to, payload)
-  endMessage(to, at)
+  wholly(to, () => {
+    const at = beginMessage(to, 0x41)
+    to.int32(pid)
+    string(to, channel)
+    string(to, payload)
+    endMessage(to, at)
+  })
 }
 
 /** `minor` is the newest minor version of protocol 3 that is spoken here. PostgreSQL 15 sends it as the whole version number. */
@@ -222,18 +226,26 @@ function report(to: To, type: number, severity: string, code: string, message: s
 const clean = (text: string): string => (text.includes('\0') ? text.replaceAll('\0', '\\0') : text)
 
 export function errorResponse(to: To, error: SqlError): void {
+  leniently(to, () => report(to, 0x45, error.fields.severity ?? 'ERROR', error.code, error.message, error.fields))
+}
+
+export function noticeResponse(to: To, notice: Notice): void {
+  wholly(to, () => report(to, 0x4e, notice.severity, notice.code, notice.message, notice.fields))
+}
+
+/** Whatever it says, it reaches the client: a question mark stands for what the client's character set has not. */
+function leniently(to: To, write: () => void): void {
   const { encode } = to
-  // Whatever it says, an error reaches the client.
   if (encode !== undefined) to.encode = (text) => encode(text, true)
-  report(to, 0x45, error.fields.severity ?? 'ERROR', error.code, error.message, error.fields)
+  write()
   to.encode = encode
 }
 
 /** Throws 22P05, and writes nothing, when the client's character set has not what it says. */
-export function noticeResponse(to: To, notice: Notice): void {
+function wholly(to: To, write: () => void): void {
   const before = to.length
   try {
-    report(to, 0x4e, notice.severity, notice.code, notice.message, notice.fields)
+    write()
   } catch (error) {
     to.truncate(before)
     throw error

@@ -47,6 +47,8 @@ export interface CopyHost {
   copyIn(format: Format, columns: number): AsyncIterable<Buffer>
   /** Texts come and go in another character set from now on. */
   encodingChanged(name: string): void
+  /** Ends the connection, whose client cannot be told what it listens for. */
+  giveUp(error: Error): void
 }
 
 export class WireSink implements Sink {
@@ -155,7 +157,12 @@ export class WireSink implements Sink {
   }
 
   notification(pid: number, channel: string, payload: string): void {
-    messages.notificationResponse(this.#output.to, pid, channel, payload)
+    try {
+      messages.notificationResponse(this.#output.to, pid, channel, payload)
+    } catch (error) {
+      // The caller is a commit that is done, often another session's.
+      this.#host.giveUp(error as Error)
+    }
     this.#output.due()
   }
 
