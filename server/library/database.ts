@@ -13,6 +13,7 @@ import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { Config } from './config.ts'
 import { live } from './live.ts'
+import { take } from './parameters.ts'
 import { Place } from './place.ts'
 import { Pool } from './pool.ts'
 import { type Row, Runner, type Values } from './runner.ts'
@@ -50,7 +51,7 @@ export class Database extends Runner {
 
   /** The rows, and again after each commit that may have changed them. */
   live<R = Row>(text: string, values?: Values): AsyncGenerator<R[], void> {
-    return live<R>(this.pool as Pool, this.#ending.signal, text, values)
+    return live<R>(this.pool as Pool, this.#ending.signal, text, values?.map(take))
   }
 
   /** Ends live queries and waits for what runs, ten seconds at most. */

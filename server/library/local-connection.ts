@@ -87,7 +87,7 @@ export class LocalConnection extends EventEmitter implements Sink {
 
   startup({ user, database, ...rest }: Readonly<Record<string, string>>): void {
     this.#start(user!, database!, rest).catch((error: unknown) => {
-      this.emit('errorMessage', reported(error, 'FATAL'))
+      this.#tell('errorMessage', reported(error, 'FATAL'))
       this.#end()
     })
   }
@@ -105,7 +105,7 @@ export class LocalConnection extends EventEmitter implements Sink {
         const session = this.#session
         const holds = session?.transactionStatus === 'I' ? session.holds?.() : session && TRANSACTION
         if (holds !== undefined) this.parameterStatus(HOLDS, holds)
-        this.emit('errorMessage', reported(error, 'FATAL'))
+        this.#tell('errorMessage', reported(error, 'FATAL'))
         this.#end()
       },
     })
@@ -137,7 +137,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     const formats = taken.some(Buffer.isBuffer)
       ? taken.map((value) => (Buffer.isBuffer(value) ? BINARY : TEXT))
       : NO_FORMATS
-    const bytes = taken.map((value) => (typeof value === 'string' ? Buffer.from(value) : value))
+    const bytes = taken.map((value) => (value == null ? null : Buffer.from(value)))
     this.#add(false, (session) => {
       this.#fields = undefined
       return after(
@@ -275,7 +275,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     if (this.#session === undefined) return
     // The session has put its transaction in order where the error is its own.
     if (!(error instanceof SqlError)) this.#session.fail()
-    this.emit('errorMessage', reported(error, 'ERROR'))
+    this.#tell('errorMessage', reported(error, 'ERROR'))
     if (isBarrier) this.#ready()
     else this.#isSkipping = true
   }
@@ -308,6 +308,16 @@ export class LocalConnection extends EventEmitter implements Sink {
 
   // -- answers ---------------------------------------------------------------------------------------------------
 
+  /** Where no statement can fail for what a listener throws, as in another session's commit: it is uncaught, as with a socket. */
+  #tell(event: string, message: object): void {
+    try {
+      this.emit(event, message)
+    } catch (error) {
+      queueMicrotask(() => {
+        throw error
+      })
+    }
+  }
   #describe(fields: readonly Field[]): void {
     this.#fields = fields
     this.emit('rowDescription', { fields: fields.map(described) })
@@ -350,7 +360,7 @@ export class LocalConnection extends EventEmitter implements Sink {
     this.emit('parameterStatus', { parameterName, parameterValue })
   }
   notification(processId: number, channel: string, payload: string): void {
-    this.emit('notification', { processId, channel, payload })
+    this.#tell('notification', { processId, channel, payload })
   }
   copyIn(): AsyncIterable<Buffer> {
     const given = this.stream.receive()

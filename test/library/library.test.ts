@@ -677,3 +677,33 @@ test('a live query leaves the program its locks, also beside a setting', async (
   for await (const _ of db.live('SELECT 1')) break
   expect(await db.query('SELECT pg_advisory_unlock(7) AS held')).toEqual([{ held: true }])
 })
+
+test('the program may use its values again once it has given them to a session or a live query', async () => {
+  const db = await open()
+  const bytes = Buffer.from('a')
+  const client = await db.pool.connect()
+  const asked = client.query('SELECT $1::bytea::text', [bytes])
+  const live = db.live('SELECT $1::bytea::text', [bytes])
+  bytes.fill(0)
+  const answers = [(await asked).rows, (await live.next()).value]
+  client.release()
+  expect(answers).toEqual([[{ text: '\\x61' }], [{ text: '\\x61' }]])
+})
+
+test("what a listener throws is the program's to catch, and holds up no session", async () => {
+  const db = await open()
+  const uncaught: string[] = []
+  process.setUncaughtExceptionCaptureCallback((error) => void uncaught.push((error as Error).message))
+  onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null))
+  const throwing = (message: string) => (): void => {
+    throw new Error(message)
+  }
+  const client = await db.pool.connect()
+  await client.query('LISTEN news')
+  client.on('notification', throwing('listener'))
+  await db.execute('CREATE TABLE news (); NOTIFY news')
+  client.query('SELECT 1 / 0', throwing('callback'))
+  expect((await client.query('TABLE news')).rows).toEqual([])
+  client.release()
+  await expect.poll(() => uncaught).toEqual(['listener', 'callback'])
+})
