@@ -17,7 +17,7 @@ import { removalsOf } from '../../storage/kv/vacuum.ts'
 import { clockMark } from '../../storage/range/range.ts'
 import { Config } from '../library/config.ts'
 import { Database } from '../library/database.ts'
-import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../maintenance-database.ts'
+import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { type Progress, QUIET } from '../transfer/progress.ts'
 import { tablesCalled } from '../transfer/table-names.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
@@ -59,16 +59,21 @@ async function forgetPrepared(folder: string): Promise<void> {
 const UNHINDERED = `set default_transaction_read_only = off; set statement_timeout = 0;
   set session_replication_role = replica`
 
-/** Other databases, and passwords. The session is in `home`, which cannot be dropped. */
+/** Other databases, templates too, and passwords. The session is in `home`, which cannot be dropped. */
 async function dropOthers(folder: string, home: string, database: string): Promise<void> {
   const others = await Database.open(Config.default().path(folder).database(home).sessions(1).set(MOVED_TO, ''))
   try {
     await others.execute(UNHINDERED)
-    const all = await others.query<{ datname: string }>('select datname from pg_database where not datistemplate')
+    const all = await others.query<{ datname: string }>("select datname from pg_database where datname <> 'template0'")
+    // The viewer would not open it.
+    if (database === 'template1') throw new Error('database "template1" cannot become a snapshot')
     if (!all.some(({ datname }) => datname === database)) throw new Error(`database "${database}" does not exist`)
-    for (const { datname } of all)
-      if (datname !== database && datname !== home) await others.execute(`drop database ${identifier(datname)}`)
-    if (home === MAINTENANCE_DATABASE && database !== home) {
+    for (const { datname } of all) {
+      if (datname === database || datname === home) continue
+      await others.execute(`alter database ${identifier(datname)} is_template false`)
+      await others.execute(`drop database ${identifier(datname)}`)
+    }
+    if (database !== home) {
       await dropSchemas(others)
       await dropLargeObjects(others)
       await forgetConnections(others)

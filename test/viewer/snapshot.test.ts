@@ -13,6 +13,24 @@ import { SnapshotReader } from '../../viewer/reader.ts'
 
 const codec = { crc32, inflate: inflateRawSync }
 
+/** All keys and values. */
+async function storedIn(source: Parameters<typeof openSnapshotEngine>[0]): Promise<string[]> {
+  const engine = await openSnapshotEngine(source, codec)
+  const stored: string[] = []
+  for (;;) {
+    try {
+      stored.length = 0
+      for (const [each, value] of engine.scanRaw('data', key('\0'), key('\xff')))
+        stored.push(each, value.toString('latin1'))
+    } catch (error) {
+      if (!engine.isMissing) throw error
+    }
+    if (!engine.isMissing) break
+    await engine.load()
+  }
+  return stored
+}
+
 test('only the chosen tables, and nothing of what was deleted, prepared or secret', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
@@ -68,19 +86,7 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   ])
   await reader.close()
 
-  const engine = await openSnapshotEngine(source, codec)
-  const stored: string[] = []
-  for (;;) {
-    try {
-      stored.length = 0
-      for (const [each, value] of engine.scanRaw('data', key('\0'), key('\xff')))
-        stored.push(each, value.toString('latin1'))
-    } catch (error) {
-      if (!engine.isMissing) throw error
-    }
-    if (!engine.isMissing) break
-    await engine.load()
-  }
+  const stored = await storedIn(source)
   expect(stored.join('\n')).toContain('shown at last')
   expect(stored.filter((text) => /xyzzy|SCRAM-SHA/.test(text))).toEqual([])
 }, 60_000)
@@ -215,3 +221,25 @@ test('tables may be named in double quotes, where a star is a star', async () =>
     tables: 3,
   })
 }, 60_000)
+
+test.each([
+  ['shop', 'SELECT'],
+  ['model', 'DROP DATABASE postgres'],
+])('templates stay behind as other databases do: %s, after %s', { timeout: 60_000 }, async (database, last) => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]
+  const db = await Database.open(Config.default().path(data).database('template1'))
+  await db.execute('create database model template template0 is_template true')
+  await db.execute('create database shop template template0')
+  await db.execute("create table secrets as select 'xyzzy' as text")
+  await db.execute(last)
+  await db.close()
+  await writeSnapshot(data, file, { database, tables: [] })
+  const bytes = readFileSync(file)
+  const source = { size: bytes.length, read: async (from: number, to: number) => bytes.subarray(from, to) }
+  const reader = await SnapshotReader.open(source, codec)
+  expect.soft((await reader.query('select current_database()')).rows).toEqual([[database]])
+  await reader.close()
+  expect((await storedIn(source)).filter((text) => text.includes('xyzzy'))).toEqual([])
+})
