@@ -53,3 +53,14 @@ describe.each(['owner', 'guest'])('as the %s', (role) => {
     expect(await db.query(`SELECT $1::${type}::text`, [value])).toEqual([{ text }])
   })
 })
+
+test('a literal with a NUL is refused also in a familiar statement', async () => {
+  const db = await Database.open(Config.default().path(':memory:'))
+  try {
+    await db.execute('CREATE TABLE texts (s text)')
+    for (const text of 'abcde') await db.execute(`INSERT INTO texts VALUES ('${text}')`)
+    await expect(db.execute("INSERT INTO texts VALUES ('a\0b')")).rejects.toMatchObject({ code: '22021' })
+  } finally {
+    await db.close()
+  }
+})

@@ -80,6 +80,8 @@ export function shapeOf(sql: string): Shape | undefined {
       i = endOfString(sql, first)
       if (i < 0 || last === QUOTE) return undefined
       value = sql.slice(first, i - 1).replaceAll("''", "'")
+      // Only a program in this process can send one, and the grammar refuses it.
+      if (value.includes('\0')) return undefined
       if (c !== QUOTE) {
         const parts = value.split('\\\\')
         if (parts.some((part) => part.includes('\\'))) return undefined
