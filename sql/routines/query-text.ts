@@ -19,7 +19,7 @@ import { bound, type CallInfo, type FunctionBody, set } from '../types/function.
 import type { Row, Value } from '../types/value.ts'
 import { answered } from './call.ts'
 import { generationOf } from './plpgsql/generation.ts'
-import { type Asking, dynamic, type Planned, queryRows } from './plpgsql/queries.ts'
+import { type Asking, dynamic, locked, type Planned, queryRows } from './plpgsql/queries.ts'
 
 /** The answer of a text's last statement. */
 export interface Answer {
@@ -72,8 +72,9 @@ function* answerOf(session: Backend, text: string, open: Set<RowStore>): Generat
     if ('utility' in ready) throw notSupported(`${ready.utility.tag} in a query that a function is given`)
     const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
     open.add(store)
-    yield* fill(store, asking, ready)
-    answer = new StoredAnswer(session, ready.prepared.fields ?? [], store, open)
+    const planned = yield* locked(asking, ready, [])
+    yield* fill(store, asking, planned)
+    answer = new StoredAnswer(session, planned.prepared.fields ?? [], store, open)
   }
   return answer
 }

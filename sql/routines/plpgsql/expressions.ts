@@ -39,7 +39,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { answered } from '../call.ts'
 import { type Generation, generationOf } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { type Planned, queryRows, renew } from './queries.ts'
+import { locked, type Planned, queryRows, renew } from './queries.ts'
 import { isAsBefore, type Scope, type Watched } from './scope.ts'
 import { contextIn, inQuery, type Surroundings } from './texts.ts'
 import type { Fragment } from './tree.ts'
@@ -394,7 +394,7 @@ function running(planned: Planned): Pick<Ready, 'evaluate' | 'planned' | 'often'
 
 function* oneValue(frame: Frame, planned: Planned) {
   let found: Row | undefined
-  for (const step of queryRows(frame, planned, frame.values)) {
+  for (const step of queryRows(frame, yield* locked(frame, planned, frame.values), frame.values)) {
     if (!Array.isArray(step)) {
       yield step
       continue

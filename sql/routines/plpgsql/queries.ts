@@ -236,6 +236,7 @@ export interface Demand {
 
 /**
  * Rows, and what they wait for; returns how many rows were given or changed. `given`, its parameters, may change while it runs.
+ * `planned` is what `locked` has given.
  */
 export function* queryRows<F extends Asking>(
   frame: F,
@@ -250,15 +251,7 @@ export function* queryRows<F extends Asking>(
 ): Steps {
   const { session } = frame
   const parameters = planned.parameters ?? given
-  let { prepared } = planned
-  // A new plan may reach other tables, which have to be locked in their turn.
-  while (yield* lockTables(frame, prepared, parameters)) {
-    const { catalogVersion } = prepared
-    renew(frame)
-    ;({ prepared } = planned.again(frame))
-    if (prepared.catalogVersion === catalogVersion) break
-  }
-  prepared = fittedTo(session, prepared, parameters)
+  let prepared = fittedTo(session, planned.prepared, parameters)
   if (mayStop) prepared = forFirstRows(session, prepared, parameters)
   const { writes, command, outerSlots } = prepared.planned
   if (prepared.unpopulated !== undefined)
@@ -319,14 +312,16 @@ const notVolatile = (command: string) =>
     `${command === 'select' ? 'SELECT FOR UPDATE/SHARE' : command.toUpperCase()} is not allowed in a non-volatile function`,
   )
 
-/** Locks as for any statement. True: it has waited, so that others may have changed what was planned. */
-function* lockTables(
-  { session }: Asking,
-  prepared: PreparedQuery,
-  parameters: readonly Value[],
-): Generator<Pause, boolean, undefined> {
+/** Locks a query's tables as for any statement. After a wait it is planned again, and may have other columns than before. */
+export function* locked<F extends Asking>(
+  frame: F,
+  planned: Planned<F>,
+  given: readonly Value[],
+): Generator<Pause, Planned<F>, undefined> {
+  const { session } = frame
+  const { prepared, parameters = given } = planned
   const { writes } = prepared.planned
-  if (writes.length === 0 && session.kv.lockedObjects === 0 && session.transaction.block !== 'block') return false
+  if (writes.length === 0 && session.kv.lockedObjects === 0 && session.transaction.block !== 'block') return planned
   const txn = session.transaction.ensure()
   let waited = false
   for (const { target, mode } of locksOf(session, prepared, parameters)) {
@@ -334,7 +329,11 @@ function* lockTables(
     if (granted instanceof Promise) yield* waitFor(session, granted)
     waited ||= granted instanceof Promise
   }
-  return waited
+  if (!waited) return planned
+  renew(frame)
+  const anew = { ...planned, prepared: planned.again(frame).prepared }
+  // A new plan may reach other tables, which have to be locked in their turn.
+  return anew.prepared.catalogVersion === prepared.catalogVersion ? anew : yield* locked(frame, anew, given)
 }
 
 /** Utilities that can end without a wait. */

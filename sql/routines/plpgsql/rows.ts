@@ -22,7 +22,7 @@ import type { Compiler, StatementOf } from './compiler.ts'
 import type { Wanted } from './expressions.ts'
 import { askedBy, objectTo } from './extra-checks.ts'
 import type { Frame, Task } from './machine.ts'
-import { dynamic, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
+import { dynamic, locked, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
 import { attributesOf, notAssigned, type Variable } from './scope.ts'
 import { asCursor, columnsOfFields, openSource } from './source.ts'
 import { notOneRow } from './strict.ts'
@@ -122,12 +122,13 @@ function compileStatement(c: Compiler, { line, query, into }: StatementOf<'sql'>
 
 function* execute(
   frame: Frame,
-  planned: Planned,
+  query: Planned,
   parameters: readonly Value[],
   to: Destination | undefined,
   found: number,
   next: number,
 ): Task {
+  const planned = yield* locked(frame, query, parameters)
   const { command } = planned.prepared.planned
   const hasRows = planned.prepared.fields !== undefined
   if (to !== undefined && !hasRows) throw noData()
@@ -189,13 +190,14 @@ function* outcomeOf(frame: Frame, ready: Ready, values: readonly Value[]): Gener
     return { count, first: rows[0], columns: fields.length === 0 ? undefined : columnsOfFields(fields) }
   }
   let first: Row | undefined
-  const steps = queryRows(frame, ready, values)
+  const planned = yield* locked(frame, ready, values)
+  const steps = queryRows(frame, planned, values)
   let step = steps.next()
   for (; !step.done; step = steps.next()) {
     if (Array.isArray(step.value)) first ??= step.value[0]?.slice()
     else yield step.value
   }
-  return { count: step.value, first, columns: ready.prepared.fields && columnsOf(ready.prepared) }
+  return { count: step.value, first, columns: planned.prepared.fields && columnsOf(planned.prepared) }
 }
 
 function deliver(frame: Frame, { count, first, columns }: Outcome, to: Destination | undefined): void {
@@ -213,7 +215,7 @@ function compilePerform(c: Compiler, { line, query }: StatementOf<'perform'>): v
 }
 function* perform(frame: Frame, planned: Planned, found: number, next: number): Task {
   let count = 0
-  for (const step of queryRows(frame, planned, frame.values)) {
+  for (const step of queryRows(frame, yield* locked(frame, planned, frame.values), frame.values)) {
     if (Array.isArray(step)) count += step.length
     else yield step
   }
@@ -379,7 +381,8 @@ function* addRows(
   next: number,
 ): Task {
   let count: number | undefined
-  for (const ready of statements) {
+  for (const statement of statements) {
+    const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters)
     const { columns, steps } = yield* openSource(frame, ready, parameters)
     const caller = { context: ready.fragment && contextOf(ready.fragment) }
     const make = inside(frame.session, caller, () => maker(c, frame, columns))

@@ -41,6 +41,7 @@ export function asCursor(statements: readonly Ready[]): Ready {
   return ready
 }
 
+/** A query has to be `locked`. */
 export function* openSource(
   frame: Frame,
   ready: Ready,

@@ -8,7 +8,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { assignRow, type Columns, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import { back, type Frame, type Task } from './machine.ts'
-import type { Ready, Steps } from './queries.ts'
+import { locked, type Ready, type Steps } from './queries.ts'
 import { asCursor, openSource } from './source.ts'
 import type { Name, Statement } from './tree.ts'
 
@@ -96,8 +96,9 @@ const mayLeave = (part: unknown): boolean =>
   part !== null &&
   (('kind' in part && (part.kind === 'exit' || part.kind === 'return')) || Object.values(part).some(mayLeave))
 
-export function* openRows(frame: Frame, ready: Ready, parameters: readonly Value[], ending: Ending) {
+export function* openRows(frame: Frame, statement: Ready, parameters: readonly Value[], ending: Ending) {
   const { session } = frame
+  const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters)
   const whole = ending === 'commit'
   const mayStop = ending === 'exit' && !('utility' in ready) && mayBeReadLater(ready.prepared, session.catalog)
   const isLazy = mayStop || (!whole && !('utility' in ready) && runsOnDemand(ready.prepared, session.catalog))
