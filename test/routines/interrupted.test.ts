@@ -27,3 +27,20 @@ test.each([
   await other('commit;\n')
   expect(await waiting).toContain(answer)
 })
+
+test.each([
+  'update t set a = 60',
+  "execute 'update t set a = 60'",
+  'for r in update t set a = 60 returning * loop end loop; commit',
+])('a cancel ends the triggers of %s', async (body) => {
+  const [own, other] = await twoSessions()
+  await own(`create table t as select 1 as a;
+    create function slow() returns trigger language plpgsql as $$ begin perform pg_sleep(new.a); new.a := 7; return new; end $$;
+    create trigger slow before insert or update on t for each row when (pg_trigger_depth() = 0) execute function slow();
+  `)
+  const sleeping = own(`do $$ declare r record; begin ${body}; end $$;\n`)
+  const cancel = "select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep';\n"
+  await expect.poll(() => other(cancel)).toContain('\nt\n')
+  expect(await sleeping).toContain('57014')
+  expect(await own('insert into t values (0) returning a;\n')).toContain('\na\n7\n')
+})

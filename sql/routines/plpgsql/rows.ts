@@ -138,18 +138,21 @@ function* execute(
   let first: Row | undefined
   let count = 0
   const steps = queryRows(frame, planned, parameters, { wanted })
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) {
-    if (!Array.isArray(step.value)) {
-      yield step.value
-      continue
+  try {
+    let step = steps.next()
+    for (; !step.done; step = steps.next()) {
+      if (!Array.isArray(step.value)) {
+        yield step.value
+        continue
+      }
+      first ??= step.value[0]
+      count += step.value.length
+      if (count >= wanted) break
     }
-    first ??= step.value[0]
-    count += step.value.length
-    if (count >= wanted) break
+    if (step.done) count = step.value
+  } finally {
+    steps.return(0)
   }
-  if (step.done) count = step.value
-  else steps.return(0)
   // A handler of the errors below finds both.
   frame.rowCount = Math.min(count, wanted)
   frame.values[found] = count > 0
@@ -192,12 +195,16 @@ function* outcomeOf(frame: Frame, ready: Ready, values: readonly Value[]): Gener
   let first: Row | undefined
   const planned = yield* locked(frame, ready, values)
   const steps = queryRows(frame, planned, values)
-  let step = steps.next()
-  for (; !step.done; step = steps.next()) {
-    if (Array.isArray(step.value)) first ??= step.value[0]?.slice()
-    else yield step.value
+  try {
+    let step = steps.next()
+    for (; !step.done; step = steps.next()) {
+      if (Array.isArray(step.value)) first ??= step.value[0]?.slice()
+      else yield step.value
+    }
+    return { count: step.value, first, columns: planned.prepared.fields && columnsOf(planned.prepared) }
+  } finally {
+    steps.return(0)
   }
-  return { count: step.value, first, columns: planned.prepared.fields && columnsOf(planned.prepared) }
 }
 
 function deliver(frame: Frame, { count, first, columns }: Outcome, to: Destination | undefined): void {

@@ -111,9 +111,9 @@ export function* openRows(frame: Frame, statement: Ready, parameters: readonly V
   if ('utility' in ready || (!whole && !readsAgain(ready.prepared.planned.plan, session.catalog)))
     return new OpenRows(columns, steps).over(frame, ready)
   const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
-  for (let step = steps.next(); !step.done; step = steps.next()) {
-    if (Array.isArray(step.value)) store.add(step.value)
-    else yield step.value
+  for (const step of steps) {
+    if (Array.isArray(step)) store.add(step)
+    else yield step
   }
   return new OpenRows(columns, kept(store)).over(frame, ready)
 }
