@@ -149,8 +149,11 @@ function evaluator(
     ) {
       const known =
         ready !== undefined && hasSameVariables(frame, around, ready) && holds!(frame.session) ? ready : undefined
+      const before = ready
       ready = known && carriedOver(frame, fragment, known)
       if (ready === undefined) ({ made: ready, holds } = toLast(frame, around, scope, fragment, finish))
+      // The quick way tells no type, and its generation comes back with its search path.
+      if (ready.type !== before?.type || ready.typmod !== before.typmod) quickIn = undefined
       type?.(ready)
     }
     if (ready.often !== undefined && ++ready.runs > OFTEN) {

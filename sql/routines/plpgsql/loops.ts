@@ -175,7 +175,8 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
   const array = c.value(loop.array, undefined, (found) => {
     type = found
   })
-  const [parts, at] = [c.loops++, c.slot()]
+  // The body may call this function again, with an array of another type.
+  const [parts, at, arrayType] = [c.loops++, c.slot(), c.slot()]
   const done = c.label()
   const { found } = c
   c.emit((next) => (frame) => {
@@ -193,6 +194,7 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
       throw sqlError('2202E', `slice dimension (${slice}) is out of the valid range 0..${value.dimensions.length}`)
     frame.loops[parts] = slicesOf(value, slice)
     frame.values[at] = 0
+    frame.values[arrayType] = type.type
     return next
   })
   const start = c.next
@@ -201,7 +203,7 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
     const i = frame.values[at] as number
     if (i >= all.length) return done.at
     const { catalog } = frame.session
-    const whole = catalog.baseType(type.type)
+    const whole = catalog.baseType(frame.values[arrayType] as Wanted['type'])
     const element = slice > 0 ? whole : (catalog.typeRow(whole)?.element ?? OID.text)
     const value = all[i]!
     if (targets.length === 1) assignValue(frame, targets[0]!, value, element)

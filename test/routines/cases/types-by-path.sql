@@ -1,0 +1,13 @@
+create schema one;
+create schema two;
+create domain one.moment as date;
+create domain two.moment as timestamp;
+create function shown(given text, rounds int) returns text language plpgsql as $$ declare answer text; begin for i in 1..rounds loop execute 'select $1::text' into answer using given::moment; end loop; return answer; end $$;
+set search_path = one;
+select public.shown('2020-01-02', 40);
+set search_path = two;
+select public.shown('2020-01-02', 1);
+set search_path = one;
+select public.shown('2020-01-02', 1);
+create function public.listed(path text) returns text language plpgsql as $$ declare each text; answer text; begin perform set_config('search_path', path, true); foreach each in array '{2020-01-02,2020-01-03}'::moment[] loop answer := concat_ws(' ', answer, each); if path = 'one' then perform public.listed('two'); end if; end loop; return answer; end $$;
+select public.listed('one');
