@@ -29,6 +29,7 @@ test.each([
 })
 
 test.each([
+  'insert into t values (60)',
   'update t set a = 60',
   "execute 'update t set a = 60'",
   'for r in update t set a = 60 returning * loop end loop; commit',

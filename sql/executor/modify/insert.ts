@@ -165,10 +165,14 @@ export function* insertRows(
     if (progress !== undefined) progress.at = i
     const steps = triggers.before('insert', undefined, given[i]!)
     let step = steps.next()
-    for (; step.done !== true; step = steps.next()) {
-      // Others have run since the look at the span.
-      free = undefined
-      yield step.value
+    try {
+      for (; step.done !== true; step = steps.next()) {
+        // Others have run since the look at the span.
+        free = undefined
+        yield step.value
+      }
+    } finally {
+      steps.return(undefined)
     }
     // So has the trigger: it may have put rows there.
     if (x.txn.written !== written) free = undefined
