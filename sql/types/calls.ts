@@ -55,6 +55,8 @@ export class Calls {
   failure: { readonly error: unknown } | undefined
   /** What set_config last gave each setting. */
   settings: Map<string, string> | undefined
+  /** Of subqueries that have stopped on their way: they would run anew for each pause of what follows them. */
+  slowAnswers: Map<object, unknown> | undefined
 
   /** Whether the next call has an answer from before: then `take` gives it. */
   get isKnown(): boolean {
@@ -110,7 +112,7 @@ export class Calls {
   /** It is done, or has failed. */
   clear(): void {
     if (this.#stopped !== undefined) for (const work of this.#stopped) work.return(undefined)
-    this.#stopped = this.running = this.failure = this.settings = undefined
+    this.#stopped = this.running = this.failure = this.settings = this.slowAnswers = undefined
     this.#next = this.#nextRead = 0
     while (this.#callees.length > 0) this.#callees.pop()
     while (this.#reads.length > 0) this.#reads.pop()

@@ -176,7 +176,10 @@ export function closeSubplans(x: Execution): void {
 function asked<T>(x: Execution, start: () => Asking<T>, atOnce?: () => T | undefined): () => T {
   let asking: Asking<T> | undefined
   return () => {
-    const answer = asking === undefined ? atOnce?.() : undefined
+    const calls = x.context.retry?.calls
+    if (calls?.slowAnswers?.has(start)) return calls.slowAnswers.get(start) as T
+    const isResumed = asking !== undefined
+    const answer = isResumed ? undefined : atOnce?.()
     if (answer !== undefined) return answer
     const isRepeatable = x.mayPause
     // Calls that must answer are not recorded, and would be made twice.
@@ -196,6 +199,7 @@ function asked<T>(x: Execution, start: () => Asking<T>, atOnce?: () => T | undef
     try {
       for (;;) {
         const { value, done } = withInterludes(() => goingOn.next(), false)
+        if (done && isResumed && calls !== undefined) (calls.slowAnswers ??= new Map()).set(start, value)
         if (done) return value
         if (value.promise !== undefined && mustNotWait) {
           goingOn.return(undefined as never)
