@@ -36,6 +36,7 @@ const REPLACED = {
   'sql/executor/exchange/threads.ts': 'threads.ts',
   'sql/session/nodes/passage.ts': 'passage.ts',
   'sql/session/lifting/familiar.ts': 'familiar.ts',
+  'sql/session/backups.ts': 'backups.ts',
   'sql/catalog/own-routines/key-value.ts': 'scripts.ts',
   'sql/catalog/own-routines/ledger.ts': 'scripts.ts',
   'sql/catalog/own-routines/sagas.ts': 'scripts.ts',
