@@ -30,7 +30,7 @@ export interface LinesOptions {
 
 export class Lines {
   readonly #options: LinesOptions
-  /** `heardAt`: the last look at which that node led and was heard, by performance.now(). */
+  /** `heardAt`: when that node was last known to lead and was heard, by performance.now(). */
   readonly #open = new Map<Line, { readonly node: NodeId; readonly role: 'primary' | 'replica'; heardAt: number }>()
   /** By node and role. */
   readonly #bundles = new Map<string, Promise<Bundle>>()
@@ -138,7 +138,10 @@ export class Lines {
   }
 
   #watched(line: Line, node: NodeId, role: 'primary' | 'replica'): Line {
-    this.#open.set(line, { node, role, heardAt: performance.now() })
+    const heardAt = performance.now()
+    // Their bundle may be of an earlier term, and this one may end before the next look.
+    for (const open of this.#open.values()) if (open.node === node && open.role === role) open.heardAt = heardAt
+    this.#open.set(line, { node, role, heardAt })
     line.socket.on('close', () => this.#open.delete(line))
     return line
   }
