@@ -5,9 +5,11 @@
  *
  * So a crash can tear only the last record, which nobody was told of, and that is cut off. Damage anywhere else is an error.
  */
+
 import { mkdir, open } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { syncPath } from '../../storage/engine/sync-path.ts'
 import type { Entry, HardState } from '../raft/message.ts'
 import { decodeFrame, encodeFrame } from '../transport/frames.ts'
 import { MemoryStorage, type RaftStorage, type Saved } from './storage.ts'
@@ -39,8 +41,7 @@ export class FileStorage implements RaftStorage {
     } finally {
       await file.close()
     }
-    const folder = await open(dirname(this.#path))
-    await folder.sync().finally(() => folder.close())
+    await syncPath(dirname(this.#path))
     return saved.load()
   }
 

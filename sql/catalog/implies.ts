@@ -12,7 +12,7 @@ import { sameExpression, stripRelabel } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import type { ArrayValue, Value } from '../types/value.ts'
 import type { Catalog } from './catalog.ts'
-import { collatedType, hasByteEquality, isLooseRow } from './types/collations.ts'
+import { BYTE_FAMILIES, collatedType, hasByteEquality, isLooseRow } from './types/collations.ts'
 
 /** Both have their constants computed. */
 export function impliedBy(catalog: Catalog, condition: Expression, predicate: Expression): boolean {
@@ -31,7 +31,7 @@ export function impliedBy(catalog: Catalog, condition: Expression, predicate: Ex
   const collation = collationIn(given)
   if (collation !== collationIn(wanted) || !hasByteEquality(catalog, collation) || isLooseRow(catalog, have.column))
     return false
-  const compare = collatedType(catalog, have.type, BY_BYTES.has(have.family) ? undefined : collation).compare
+  const compare = collatedType(catalog, have.type, BYTE_FAMILIES.has(have.family) ? undefined : collation).compare
   if (compare === undefined) return false
   const holds = (value: Value, bound: Value) => follows(have.strategy, need.strategy, compare(value!, bound!))
   if (have.strategy === UNEQUAL) return need.values.every((bound) => have.values.some((value) => holds(value, bound)))
@@ -39,8 +39,6 @@ export function impliedBy(catalog: Catalog, condition: Expression, predicate: Ex
   return have.values.every((value) => need.values[ofBounds]((bound) => holds(value, bound)))
 }
 
-/** text_pattern_ops and bpchar_pattern_ops. */
-const BY_BYTES: ReadonlySet<number> = new Set([2095, 2097])
 const [BOOLEAN_EQUAL, BOOLEAN_UNEQUAL] = [91, 85]
 
 /** One spelling of its top: `x = true` is `x`, `x = false` is `NOT x`, and NOT goes inside where it can. */

@@ -226,3 +226,9 @@ export function naturalCollation(
   const collation = catalog.typeRow(key.type)?.collation ?? oid(0)
   return collation === 0 ? collation : (collationOf(key.expression) ?? collation)
 }
+
+/** text_pattern_ops and bpchar_pattern_ops, with the families whose indexes have the same entries. */
+export const BYTE_FAMILIES: ReadonlyMap<number, number> = new Map([
+  [2095, 1994],
+  [2097, 426],
+])

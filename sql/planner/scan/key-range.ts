@@ -8,7 +8,14 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey, PartitionKey, RelationRow } from '../../catalog/catalog.ts'
 import { impliedBy } from '../../catalog/implies.ts'
-import { hasByteEquality, hasKeyOrder, isLooseRow, keyHasEquality, namedRow } from '../../catalog/types/collations.ts'
+import {
+  BYTE_FAMILIES,
+  hasByteEquality,
+  hasKeyOrder,
+  isLooseRow,
+  keyHasEquality,
+  namedRow,
+} from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
 import { CONFLICT, commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
@@ -62,11 +69,6 @@ export function isKeyOf(r: ScanRequest, key: IndexKey | PartitionKey, e: Express
   return sameExpression(indexed, bare) || (bare.kind !== 'var' && sameExpression(r.level.shared.fold(indexed), bare))
 }
 
-/** text_pattern_ops and bpchar_pattern_ops, with the families whose indexes have the same entries. */
-const BYTE_FAMILIES: ReadonlyMap<number, number> = new Map([
-  [2095, 1994],
-  [2097, 426],
-])
 const byEntries = (family: number | undefined): number | undefined => BYTE_FAMILIES.get(family ?? 0) ?? family
 
 /** Of lists for several columns. */
