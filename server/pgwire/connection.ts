@@ -527,7 +527,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   #tellHolds(): void {
     const session = this.#session!
     if (this.#holds === undefined || session.transactionStatus !== 'I') return
-    const holds = session.holds?.() ?? (this.#relay?.hasStateThere === true ? 'state on the primary' : '')
+    const holds = session.holds?.() ?? (this.#relay?.conversation.hasStateThere === true ? 'state on the primary' : '')
     if (holds !== this.#holds) messages.parameterStatus(this.#output.to, HOLDS, holds)
     this.#holds = holds
   }
@@ -685,9 +685,9 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** What was passed on to the primary may commit there, whatever becomes of the session here. */
   #endWhenAnswered(farewell: SqlError): void {
     if (this.#state === 'closed') return
-    const answered = this.#relay?.lastAnswers(this.#lastAnswersMs)
+    const answered = this.#relay?.conversation.lastAnswers(this.#lastAnswersMs)
     if (answered === undefined) {
-      this.#end(this.#relay?.farewell(farewell) ?? farewell)
+      this.#end(this.#relay?.conversation.farewell(farewell) ?? farewell)
       return
     }
     this.#farewell = farewell
@@ -704,7 +704,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** Says goodbye with a FATAL error. */
   #end(error: SqlError): void {
     if (this.#state === 'closed') return
-    if (this.#relay?.hasSaidGoodbye !== true)
+    if (this.#relay?.conversation.hasSaidGoodbye !== true)
       messages.errorResponse(
         this.#output.to,
         sqlError(error.code, error.message, { ...error.fields, severity: 'FATAL' }),

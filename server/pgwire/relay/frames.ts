@@ -1,6 +1,6 @@
-/** Frontend messages as a relay keeps them, and those that it makes itself. */
+/** Messages as a relay keeps them, those that it makes itself, and the types of the answers that it looks at. */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
-import { PARSE } from '../frontend.ts'
+import { BIND, CLOSE, DESCRIBE, EXECUTE, FLUSH, FUNCTION_CALL, PARSE, QUERY, STATEMENT, SYNC } from '../frontend.ts'
 
 /** The type and the length. */
 export const HEADER = 5
@@ -10,6 +10,26 @@ export interface Frame {
   readonly type: number
   readonly bytes: Buffer
 }
+
+const char = (text: string): number => text.charCodeAt(0)
+export const PARSE_COMPLETE = char('1')
+export const BIND_COMPLETE = char('2')
+export const CLOSE_COMPLETE = char('3')
+export const COPY_IN = char('G')
+export const ERROR = char('E')
+export const PARAMETER_STATUS = char('S')
+export const READY = char('Z')
+export const IDLE = char('I')
+
+/** They may name a statement, and so decide where what follows them goes. */
+export const ROUTED: ReadonlySet<number> = new Set([QUERY, PARSE, BIND, DESCRIBE, CLOSE, FUNCTION_CALL])
+/** What may follow a Bind without beginning another statement. */
+export const OF_PORTAL: ReadonlySet<number> = new Set([DESCRIBE, EXECUTE, CLOSE, FLUSH])
+/** Whether it chooses its node. The others belong to a statement or portal that was sent before them. */
+export const chooses = ({ type, bytes }: Frame): boolean =>
+  type === DESCRIBE ? bytes[HEADER] === STATEMENT : type !== CLOSE && ROUTED.has(type)
+/** Each is answered with a ReadyForQuery. */
+export const endsBatch = (type: number): boolean => type === SYNC || type === QUERY || type === FUNCTION_CALL
 
 export function message(type: number, body: Buffer): Buffer {
   const header = Buffer.alloc(HEADER)
