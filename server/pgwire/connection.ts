@@ -266,7 +266,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     this.#busy = false
     this.#relay?.flush()
     if (this.#state === 'closed') this.#release()
-    else if (this.#state === 'closing' || this.#ended) this.#close()
+    else if (this.#state === 'closing' || (this.#ended && this.#relay?.conversation.isEnding !== true)) this.#close()
     else {
       this.#absence?.answer(!this.#skipping && this.#reader.backlog === 0 && this.#isAnswered)
       this.#output.flushDue()
@@ -631,7 +631,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     const session = this.#session!
     const foreign = !(thrown instanceof SqlError)
     const error = foreign ? this.#internalError(thrown) : thrown
-    if (error.fields.severity === 'FATAL' || error.fields.severity === 'PANIC' || error.code === '57P01') {
+    if (error.fields.severity === 'FATAL' || error.fields.severity === 'PANIC') {
       this.#end(error)
       return undefined
     }

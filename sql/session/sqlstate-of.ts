@@ -17,7 +17,7 @@ const ENGINE_WORDS = {
     sqlError('53000', 'out of file descriptors: Too many open files; release and retry', {
       hint: 'Raise the limit (ulimit -n, LimitNOFILE) or lower max_connections. Reads go on; writes will, by themselves.',
     }),
-  closed: (message: string) => sqlError('57P01', message),
+  closed: (message: string) => sqlError('57P01', message, { severity: 'FATAL' }),
   invalid: (message: string) => sqlError('XX000', message),
 } as const satisfies { readonly [K in (KvReason & { kind: 'engine' })['reason']]: (message: string) => SqlError }
 

@@ -1,6 +1,17 @@
 /** Conversations that two nodes answer together, in either direction. */
 import { expect, test } from 'vitest'
-import { bind, close, describe_, execute, message, parse, query, RawClient, sync } from '../server/raw-client.ts'
+import {
+  bind,
+  close,
+  describe_,
+  execute,
+  message,
+  parse,
+  query,
+  RawClient,
+  sync,
+  terminate,
+} from '../server/raw-client.ts'
 import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 
 const WRITE = 'insert into t values (7) returning n'
@@ -45,6 +56,7 @@ const CASES: Record<string, readonly [readonly (Buffer[] | string)[], string]> =
     [[query('set transaction read only; show transaction_read_only')], [query('show transaction_read_only')]],
     'on I off I',
   ],
+  'the code of a shutdown ends no session': [[[query('do $$ begin raise admin_shutdown; end $$')]], '57P01 I'],
   'Close finds what PREPARE has made': [
     [[query('prepare a as select 1')], [close('S', 'a'), sync], [query('execute a')]],
     'I I 26000 I',
@@ -78,6 +90,32 @@ test(
         client.close()
         expect.soft(lines.flatMap(briefly).join(' '), `${name}, ${options}`).toBe(expected)
       }
+  },
+  LIMIT_MS,
+)
+
+test(
+  'what a client sends right before its Terminate is run and answered',
+  async () => {
+    const start = nodeStarter()
+    const primary = await start('primary', '--mode', 'primary')
+    const replica = await start('replica', '--mode', 'replica', ...following(primary))
+    await waitForReplicas(primary, '1h')
+    await ask(primary, 'create table t (n int)')
+    const slow = 'insert into t select 7 from pg_sleep(0.2) returning n'
+    for (const [server, options, messages, expected] of [
+      [replica, '', [query(slow), query(WRITE)], '7 I 7 I'],
+      [replica, '', [...once(slow), sync], '7 I'],
+      [replica, '', [query(`begin; ${slow}`)], '7 T'],
+      [primary, '-c alopex.read_from=replica', [query('select 1')], '1 I'],
+      [primary, '', COUNT, '3 I'],
+    ] as const) {
+      const client = await RawClient.start(server.port, { user: 'postgres', database: 'postgres', options })
+      client.socket.end(Buffer.concat([...messages, terminate]))
+      const lines = await client.rest()
+      expect.soft(lines.flatMap(briefly).join(' ')).toBe(expected)
+      expect.soft(lines.at(-2)).toMatch(/^Z/)
+    }
   },
   LIMIT_MS,
 )

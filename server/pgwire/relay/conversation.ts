@@ -9,7 +9,7 @@ import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
 import type { MaybePromise, Signature } from '../../../sql/session/session.ts'
 import { askOutcome, COMMITTING } from '../../../sql/session/sqlstate-of.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
-import { BIND, CLOSE, PARSE, QUERY, SYNC } from '../frontend.ts'
+import { BIND, CLOSE, PARSE, QUERY, SYNC, TERMINATE } from '../frontend.ts'
 import { errorResponse, readyForQuery } from '../messages.ts'
 import { Batches } from './batches.ts'
 import { CommitWatch } from './commit-watch.ts'
@@ -24,6 +24,7 @@ import {
   type Frame,
   HEADER,
   IDLE,
+  message,
   OF_PORTAL,
   PARAMETER_STATUS,
   PARSE_COMPLETE,
@@ -60,6 +61,8 @@ export class Conversation {
   #hasFailed = false
   /** The client has had the other node's FATAL error, and no commit is in doubt: there is nothing to add. */
   hasSaidGoodbye = false
+  /** The client's Terminate has been passed on: its connection ends with the session there. */
+  isEnding = false
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
   /** A Bind was sent there whose answer the client has had from here. */
@@ -137,6 +140,14 @@ export class Conversation {
       this.#batches.add(SYNC)
       this.there.sendSync()
     })
+  }
+
+  /** At a Terminate. What the client has sent before it still runs, and is answered. False: there is no such thing. */
+  endBehindAnswers(): boolean {
+    if (!this.isPassing || this.#batches.owed === 0 || !this.there.isConnected) return false
+    this.isEnding = true
+    this.there.write(message(TERMINATE, Buffer.alloc(0)))
+    return true
   }
 
   cancel(): void {
@@ -250,8 +261,9 @@ export class Conversation {
     this.#doubts.end()
     this.#stopWaiting?.()
     if (this.isPassing && this.#passage.isOfPrimary) this.#failQueries()
-    else if (this.#mayCommit) this.#host.terminate(this.#unknownOutcome())
-    else if (this.isPassing || this.isForGood)
+    if (this.isEnding && this.#batches.owed === 0) this.hasSaidGoodbye = true
+    if (this.#mayCommit) this.#host.terminate(this.#unknownOutcome())
+    else if (this.isPassing || this.isForGood || this.isEnding)
       this.#host.terminate(
         sqlError('57P01', 'terminating connection because the connection to the primary was lost', {
           severity: 'FATAL',

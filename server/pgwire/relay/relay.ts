@@ -87,7 +87,8 @@ export class Relay {
 
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
-    if (type === TERMINATE) return false
+    if (this.conversation.isEnding) return true
+    if (type === TERMINATE) return this.conversation.endBehindAnswers()
     this.#isCancelled = false
     if (this.#try !== undefined && !this.#try.goOnWith(type, buffer, start, end)) this.#try = undefined
     const answered = ROUTED.has(type) ? this.conversation.beforeStatement() : undefined
