@@ -31,8 +31,9 @@ import { checkVectorKeys, isVectorMethod } from '../indexes/index-vector.ts'
 import { parseOne, quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
+import { rebindDomainChecks } from '../types/domains.ts'
 import { followRowShapes, refillOverRows } from '../types/row-shapes.ts'
-import { refuseRowUses } from '../types/type-uses.ts'
+import { refuseKeptRows, refuseRowUses } from '../types/type-uses.ts'
 import { isImmutable, isVolatile } from '../volatility.ts'
 import { afterParentsDrop, childrenOf, mergeColumn, refuseKeyColumn } from './alter-family.ts'
 import { type ColumnDraft, columnType, draftColumn, finishColumn } from './columns.ts'
@@ -231,6 +232,7 @@ async function alterTypesIn(
   const indexes = table.indexes.map((each) => current(ddl, each))
   const unchanged = current(ddl, table.oid)
   for (const { number, target } of changes) changeType(ddl, current(ddl, table.oid), number, target)
+  rebindDomainChecks(ddl, table.rowType)
   if (table.kind === 'c') return []
   followTypes(
     ddl,
@@ -302,6 +304,7 @@ function changeType(ddl: Ddl, table: RelationRow, number: number, target: Retypi
   const column = table.columns[number - 1]!
   forbidDependents(ddl, table, column)
   refuseRowUses(ddl, table)
+  refuseKeptRows(ddl, table, column, target.type)
   if (table.kind === 'c') {
     update(ddl, withColumn(table, { ...column, ...target }))
     return

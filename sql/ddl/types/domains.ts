@@ -4,8 +4,8 @@
  * https://www.postgresql.org/docs/15/sql-createdomain.html, https://www.postgresql.org/docs/15/sql-alterdomain.html
  */
 
-import type { Constraint, CreateDomainStmt, Node } from '@pgsql/types'
-import { oid } from '../../../storage/keys/brand.ts'
+import type { Constraint, CreateDomainStmt, Node, SelectStmt } from '@pgsql/types'
+import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import {
   bind,
   bindTableCondition,
@@ -17,8 +17,9 @@ import {
 } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
+import { expressionText } from '../../catalog/print/deparse.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite } from '../../plan/walk.ts'
+import { rewrite, some } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -305,6 +306,20 @@ const replaceCheck = (ddl: Ddl, domain: TypeRow, check: Check): void =>
       checks: (domain.domain?.checks ?? []).map((each) => (each.oid === check.oid ? check : each)),
     },
   })
+
+/** Fields of a row type have other types now: the rules that read any are bound anew from their texts. */
+export function rebindDomainChecks(ddl: Ddl, rowType: Oid): void {
+  const { editor } = ddl
+  const isField = (e: Expression): boolean => e.kind === 'field' && editor.baseType(e.arg.type) === rowType
+  for (const domain of [...editor.ownAll('type')])
+    for (const rule of domain.domain?.checks ?? []) {
+      if (!some(rule.check, isField)) continue
+      const b = binder(ddl)
+      const select = parseOne(`SELECT WHERE ${expressionText(b, rule.check, undefined)}`) as { SelectStmt: SelectStmt }
+      const check = bindTableCondition(b, valueColumn(ddl, domain), select.SelectStmt.whereClause!, 'check', 'CHECK')
+      replaceCheck(ddl, editor.typeRow(domain.oid)!, { ...rule, check })
+    }
+}
 
 /** ALTER DOMAIN … RENAME CONSTRAINT. `names`: the domain's. */
 export function renameDomainConstraint(ddl: Ddl, names: readonly Node[], from: string, to: string): void {

@@ -63,9 +63,9 @@ function reshapedSince(ddl: Ddl, mark: number): Map<Oid, Reshaping> {
 }
 
 /** Few tables' row types are, and every ADD COLUMN asks. */
-function isAnyUsed(ddl: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): boolean {
+export function isAnyUsed(ddl: Ddl, rowTypes: Pick<ReadonlySet<Oid>, 'has'>): boolean {
   const used = [...dependencyGraph(ddl).typeUses.keys()]
-  return used.some((type) => typesIn(ddl.editor, type).some(({ oid }) => shapes.has(oid)))
+  return used.some((type) => typesIn(ddl.editor, type).some(({ oid }) => rowTypes.has(oid)))
 }
 
 function remakingFor(ddl: Ddl, shapes: ReadonlyMap<Oid, Reshaping>): Remaking {
