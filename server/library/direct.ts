@@ -2,12 +2,15 @@
  * The short way from a statement with values to its rows, for a session in this process: plain calls, where node-postgres would
  * queue messages and emit events. Values are still written and read by its functions, so both ways give the same answer.
  */
+
 import type pg from 'pg'
 import utilities from 'pg/lib/utils.js'
+import { FIRST_USER_OID } from '../../sql/catalog/builtin/bootstrap.ts'
 import type { Field, Format, MaybePromise, Session, Sink } from '../../sql/session/session.ts'
 import { type Notice, sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
 import type { Row as Stored } from '../../sql/types/value.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
 import { after, type LocalConnection } from './local-connection.ts'
 import { forType, isFloats, isNumbers, type List, type Taken } from './parameters.ts'
 import type { Outcome, Row, Values } from './runner.ts'
@@ -50,16 +53,20 @@ export class DirectCall implements Sink, Outcome {
     return after(this.#session.describeStatement(''), ({ parameters }) => this.#runWith(parameters))
   }
 
-  #runWith(types: readonly number[]): MaybePromise<void> {
+  #runWith(types: readonly Oid[]): MaybePromise<void> {
     const formats: Format[] = []
     const bytes: (Buffer | null)[] = []
     for (const taken of this.#values) {
-      const value = isList(taken) ? written(taken, types[bytes.length]) : taken
+      const value = isList(taken) ? written(taken, this.#baseOf(types[bytes.length])) : taken
       formats.push(typeof value === 'string' ? 0 : 1)
       bytes.push(typeof value === 'string' ? Buffer.from(value) : value)
     }
     const session = this.#session
     return after(session.bind('', '', formats, bytes, ALL_TEXT), () => session.execute('', 0, this))
+  }
+
+  #baseOf(type: Oid | undefined): Oid | undefined {
+    return type === undefined || type < FIRST_USER_OID ? type : (this.#session.typeContext.type(type).baseOid ?? type)
   }
 
   fields(fields: readonly Field[]): void {

@@ -4,6 +4,7 @@
  */
 import type pg from 'pg'
 import utilities from 'pg/lib/utils.js'
+import { FIRST_USER_OID } from '../../sql/catalog/builtin/bootstrap.ts'
 import { OID } from '../../sql/types/oids.ts'
 import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
@@ -41,7 +42,17 @@ export function take(value: unknown): Taken {
 export async function withVectors(on: Queryable, text: string, values: readonly unknown[]): Promise<unknown[]> {
   if (!values.some(isList)) return [...values]
   const types = await Question.ask(on, text)
-  return values.map((value, i) => (isList(value) ? forType(value, types[i]) : value))
+  const given: unknown[] = []
+  for (const [i, value] of values.entries())
+    given.push(isList(value) ? forType(value, await baseOf(on, types[i])) : value)
+  return given
+}
+
+/** Of a domain; any other type is its own. */
+async function baseOf(on: Queryable, type = 0): Promise<number> {
+  if (type < FIRST_USER_OID) return type
+  const { rows } = await on.query("SELECT typbasetype FROM pg_catalog.pg_type WHERE oid = $1 AND typtype = 'd'", [type])
+  return rows.length === 0 ? type : await baseOf(on, Number(rows[0].typbasetype))
 }
 
 /** Of a typed array that is left as it is, node-postgres sends the bytes. */

@@ -52,6 +52,12 @@ describe.each(['owner', 'guest'])('as the %s', (role) => {
   ])('%s takes %o', async (type, value, text) => {
     expect(await db.query(`SELECT $1::${type}::text`, [value])).toEqual([{ text }])
   })
+
+  test('a domain takes what its base type does', async () => {
+    await db.execute('CREATE DOMAIN pair vector(2); CREATE DOMAIN place pair; CREATE DOMAIN bytes bytea')
+    const rows = await db.query('SELECT $1::place::text AS v, $2::bytes::text AS b', [[1, 2], Float32Array.of(2)])
+    expect(rows).toEqual([{ v: '[1,2]', b: '\\x00000040' }])
+  })
 })
 
 test('a literal with a NUL is refused also in a familiar statement', async () => {
