@@ -10,7 +10,7 @@ import { some } from '../../plan/walk.ts'
 import { type BindContext, errorAt, placeOf, typeName } from '../context.ts'
 import { locationOf } from '../expression/syntax.ts'
 import { namesOf } from '../expression/typename.ts'
-import type { CteScope, Scope } from '../scope.ts'
+import { type CteScope, createScope, type Scope } from '../scope.ts'
 import { outputColumns } from './from.ts'
 import { checkSearchCycle, readSearchCycle, withSearchCycle } from './search-cycle.ts'
 
@@ -95,7 +95,7 @@ function bindOne(b: BindContext, scope: Scope, node: CommonTableExpr, mayRecur: 
     ;({ query, written } = bindSearchCycle(b, scope, node, cte, recursive ? select : undefined, binders))
   } else if (recursive) {
     // The non-recursive term gives the columns; then the whole is bound with the name in scope.
-    const base = binders.select(b, scope, withOuter(select, select.larg!))
+    const base = bindLeftArm(b, scope, select, binders)
     cte.columns = named(b, node, outputColumns(base))
     cte.base = base
     cte.self = true
@@ -135,7 +135,7 @@ function bindSearchCycle(
   binders: WithBinders,
 ): { query: Query; written: NonNullable<Cte['written']> } {
   if (select === undefined) throw errorAt(b, '42601', 'WITH query is not recursive', node.location)
-  const base = binders.select(b, scope, withOuter(select, select.larg!))
+  const base = bindLeftArm(b, scope, select, binders)
   const own = named(b, node, outputColumns(base))
   const clauses = readSearchCycle(b, node)
   cte.columns = [...own, ...clauses.columns]
@@ -149,7 +149,7 @@ function bindSearchCycle(
   checkSearchCycle(b, select, names, clauses)
   cte.references = 0
   const rewritten = withSearchCycle(b, cte.name, select, own, clauses)
-  cte.base = binders.select(b, scope, withOuter(rewritten, rewritten.larg!))
+  cte.base = bindLeftArm(b, scope, rewritten, binders)
   const query = binders.select(b, scope, rewritten)
   cte.self = false
   cte.recursive = true
@@ -196,8 +196,13 @@ function checkRecursiveTypes(b: BindContext, cte: CteScope, base: Query, columns
 }
 
 /** The left arm of a UNION with the WITH clause that the whole has. */
-const withOuter = (whole: SelectStmt, left: SelectStmt): SelectStmt =>
-  whole.withClause !== undefined && left.withClause === undefined ? { ...left, withClause: whole.withClause } : left
+function bindLeftArm(b: BindContext, scope: Scope, { withClause, larg }: SelectStmt, binders: WithBinders): Query {
+  if (withClause === undefined) return binders.select(b, scope, larg!)
+  if (larg!.withClause === undefined) return binders.select(b, scope, { ...larg, withClause })
+  const around = createScope(scope)
+  bindWith(b, around, withClause, binders)
+  return binders.select(b, around, larg!)
+}
 
 export const finishCte = (cte: CteScope): Cte => ({ ...cte.query!, references: cte.references })
 
