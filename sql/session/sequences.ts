@@ -202,8 +202,8 @@ export class SequenceCache {
     return value
   }
   /** The sequence of the last nextval in this session and its value. */
-  lastval(): { readonly sequence: Oid; readonly value: Int64 } {
-    const value = this.#last === undefined ? undefined : this.#current.get(this.#last)
+  lastval(exists: (sequence: Oid) => boolean): { readonly sequence: Oid; readonly value: Int64 } {
+    const value = this.#last === undefined || !exists(this.#last) ? undefined : this.#current.get(this.#last)
     if (value === undefined) throw sqlError('55000', 'lastval is not yet defined in this session')
     return { sequence: this.#last!, value }
   }

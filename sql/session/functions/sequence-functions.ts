@@ -83,7 +83,7 @@ export const SEQUENCE_FUNCTIONS: FunctionTable = {
   }),
   currval_oid: ofSession((session, relation: number) => session.sequences.currval(sequence(session, relation, 'Ur'))),
   lastval: ofSession((session) => {
-    const { sequence: last, value } = session.sequences.lastval()
+    const { sequence: last, value } = session.sequences.lastval((each) => session.catalog.relation(each) !== undefined)
     sequence(session, last, 'Ur')
     return value
   }),
