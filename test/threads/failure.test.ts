@@ -73,6 +73,31 @@ test('a piece that a thread gives back goes on here behind its last row', async 
   expect(warnings).toEqual(['thread 1 gave a query back: out of memory'])
 })
 
+test('rows that come in another order here than on the thread are not given twice', async () => {
+  const { connect } = await open((real) => ({
+    ...real,
+    start(events) {
+      const link = real.start(events)
+      // As when its heap is tight, or its batches are others: the thread writes files sooner.
+      const order: Link['order'] = (each) =>
+        link.order(each.kind === 'start' ? { ...each, task: { ...each.task, workMemBytes: 64 << 10 } } : each)
+      return { ...link, order }
+    },
+  }))
+  const ask = await connect()
+  await ask(`create function is_fine(int) returns bool language plpgsql immutable as 'begin return true; end';
+    create domain fine as int check (is_fine(value)); set enable_sort = off;
+    create table notes as select i, jsonb_build_object('text', md5(i::text)) as note from generate_series(1, 5000) i`)
+  const groups = (count: number) => `select min(i), note,
+    case when row_number() over () = ${count / 2} then ('{' || min(i) || '}')::fine[] end as last_${count}
+    from notes where i <= ${count} group by note`
+  const distinct = async (text: string) => new Set((await ask(text)).split('\n')).size
+  expect(await distinct(groups(100))).toBe(100)
+  await expect(distinct(groups(5000))).rejects.toMatchObject({ code: '40001' })
+  await ask("set work_mem = '64kB'")
+  expect(await distinct(groups(4000))).toBe(4000)
+})
+
 test('without a thread to be had, queries run where their sessions are', async () => {
   const { connect, warnings } = await open((real) => ({
     ...real,

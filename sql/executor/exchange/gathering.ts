@@ -4,7 +4,7 @@
  * A piece that a thread or a node cannot run after all goes to the next node that has its rows, or is run here; what was handed on of
  * it already is passed over.
  */
-import { createHash, type Hash } from 'node:crypto'
+import { crc32 } from 'node:zlib'
 import type { NodeId, Oid, RangeId } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Kv, SharedSnapshot } from '../../../storage/kv/kv.ts'
@@ -99,6 +99,7 @@ export class Fragment {
   needsSession = false
   readonly #plan: Plan
   #packed: ReturnType<typeof packPlan> | undefined
+  #hashesRows: boolean | undefined
 
   constructor(plan: Plan, env: CompileEnv) {
     this.#plan = plan
@@ -106,6 +107,10 @@ export class Fragment {
   }
   get sent(): ReturnType<typeof packPlan> {
     return (this.#packed ??= packPlan(this.#plan))
+  }
+  /** The order of such rows depends on when memory was full, which differs from run to run. */
+  get hashesRows(): boolean {
+    return (this.#hashesRows ??= this.sent.nodes.some(isHashing))
   }
 
   /** For another node: the answer to its question, and the first time to all that compiling asks. */
@@ -123,6 +128,11 @@ export class Fragment {
     return all
   }
 }
+
+const isHashing = (node: Plan): boolean =>
+  node.kind === 'aggregate'
+    ? node.strategy === 'hash' || node.sets !== undefined
+    : node.kind === 'hash-join' || node.kind === 'set-op'
 
 /** What is known of a piece and has not had its turn. */
 type Arrival =
@@ -300,7 +310,7 @@ export class Gathering implements Leader {
   *#rowsOf(piece: number): Steps {
     const arrivals = this.#arrivals[piece]!
     const moved = { rows: 0, bytes: 0 }
-    let digest: Hash | undefined
+    let checksum: number | undefined
     for (;;) {
       const arrival = arrivals.shift()
       if (arrival === undefined) {
@@ -314,7 +324,7 @@ export class Gathering implements Leader {
           arrival.job.taken(arrival.rows.length)
           moved.rows += rows.length
           moved.bytes += arrival.rows.length
-          if (arrival.node !== undefined) (digest ??= createHash('sha256')).update(arrival.rows)
+          if (arrival.node !== undefined || this.#fragment.hashesRows) checksum = crc32(arrival.rows, checksum)
           yield rows
           if (this.#x.sliceOver()) yield SLICE_OVER
           break
@@ -334,7 +344,7 @@ export class Gathering implements Leader {
           this.#show(piece)
           return
         case 'refused':
-          yield* after(moved.rows, digest, this.#runHere(piece))
+          yield* after(moved.rows, checksum, arrival.node === undefined, this.#runHere(piece))
           this.#show(piece)
           return
         case 'failed':
@@ -432,9 +442,9 @@ export function answerCall(question: SessionCall, context: CallContext): string 
   }
 }
 
-/** `digest`: of the rows that another node has sent. Groups and joined rows that went through files may come in another order here. */
-function* after(skipped: number, digest: Hash | undefined, steps: Steps): Steps {
-  const own = digest && createHash('sha256')
+/** `checksum`: of the rows that were sent. Groups and joined rows that went through files may come in another order here. */
+function* after(skipped: number, checksum: number | undefined, isOfThread: boolean, steps: Steps): Steps {
+  let own = 0
   let left = skipped
   for (const step of steps) {
     if (step instanceof Pause) {
@@ -442,14 +452,16 @@ function* after(skipped: number, digest: Hash | undefined, steps: Steps): Steps 
       continue
     }
     const rest = left === 0 ? step : step.slice(left)
-    if (left > 0) {
-      own?.update(packRows(step.slice(0, left)))
-      left -= step.length - rest.length
-      if (left === 0 && own?.digest().equals(digest!.digest()) === false)
-        throw sqlError('40001', 'a node was lost after it had sent a part of the rows', {
-          hint: 'The query might succeed if retried.',
+    if (left > 0 && step.length > 0 && checksum !== undefined) {
+      own = crc32(packRows(step.slice(0, left), isOfThread), own)
+      if (left <= step.length && own !== checksum) {
+        const what = isOfThread ? 'a thread gave the query back' : 'a node was lost'
+        throw sqlError('40001', `${what} after it had sent a part of the rows`, {
+          hint: 'The query might succeed if retried, or with max_parallel_workers_per_gather = 0.',
         })
+      }
     }
+    left -= step.length - rest.length
     if (rest.length > 0) yield rest
   }
 }
