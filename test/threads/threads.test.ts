@@ -251,6 +251,21 @@ describe('transactions', () => {
     await one!.query("alter table changing add b int default 7, drop a; alter type mood rename value 'sad' to 'low'")
     expect(await rows(many!, query)).toEqual(['(low,7)', '(glad,7)'])
   })
+  test('an older snapshot keeps a partition that is being detached', async () => {
+    const [reader, detacher] = [await connect(), await connect()]
+    await one!.query(`create table days (day int) partition by range (day);
+      create table early partition of days for values from (0) to (10) partition by range (day);
+      create table all_early partition of early default;
+      create table late partition of days for values from (10) to (20);
+      insert into days select generate_series(0, 19)`)
+    await reader.query('set parallel_leader_participation = off; begin isolation level repeatable read; table days')
+    const detached = detacher.query('alter table days detach partition early concurrently')
+    await expect.poll(() => rows(one!, 'select count(*) from pg_inherits where inhdetachpending')).toEqual(['1'])
+    const counted = await rows(reader, 'select count(*) from days where day >= $1', [0])
+    await reader.query('commit')
+    await detached
+    expect(counted).toEqual(['20'])
+  })
   test('policies hold', async () => {
     await one!.query(`
       create role clerk; create table secrets as select generate_series(1, 100) a; grant select on secrets to clerk;

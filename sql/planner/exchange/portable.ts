@@ -53,10 +53,17 @@ export function isPortable(plan: Plan, catalog: Catalog, drafts = false): boolea
     if (part.kind === 'with') for (const { slot } of part.ctes) ctes.add(slot)
     if (part.kind === 'cte-scan' && !part.work && !ctes.has(part.slot)) return false
     if (part.kind === 'seq-scan' && part.currentOf !== undefined) return false
+    if (part.kind === 'append' && part.pruning?.members.some((member) => isLeaving(member, catalog))) return false
     if ('wanted' in part && part.wanted.some((column) => column === CTID || isVersionColumn(column))) return false
     if ('table' in part && catalog.relation(part.table)?.persistence === 't') return false
     return runsElsewhere(part) || (drafts && isDrafted(part, catalog))
   })
+}
+
+/** Only its session knows that an older snapshot still reads a partition that is being detached: elsewhere it would be pruned. */
+function isLeaving(partition: Oid, catalog: Catalog): boolean {
+  const { detaching, parents = [] } = catalog.relation(partition)!
+  return detaching === true || parents.some((parent) => isLeaving(parent, catalog))
 }
 
 function isDrafted(node: Plan, catalog: Catalog): boolean {
