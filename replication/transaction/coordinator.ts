@@ -60,23 +60,34 @@ export class TransactionCoordinator {
     return transaction.rollback()
   }
 
-  /** Ends what dead coordinators have left prepared, and gives the number of parts. Safe beside those that live. */
+  /**
+   * Ends what dead coordinators have left prepared, and gives the number of parts. Safe beside those that live. Where a shard fails,
+   * it ends all that it can without that one, and then rejects with the first error.
+   */
   async recover(): Promise<number> {
     const listed = 'SELECT gid FROM pg_catalog.pg_prepared_xacts WHERE database = pg_catalog.current_database()'
+    const errors: unknown[] = []
+    const failed = (error: unknown): undefined => void errors.push(error)
     let ended = 0
-    for (const name of this.#shards.keys())
-      for (const { gid } of (await this.#using(name, (session) => session.query(listed))).rows) {
-        const [, id, first] = PART.exec(String(gid)) ?? []
-        if (id === undefined) continue
-        const isCommitted = await this.#using(Buffer.from(first!, 'hex').toString(), async (session) => {
-          await session.query('BEGIN ISOLATION LEVEL READ COMMITTED')
-          const { rowCount } = await session.query(NOTE, [id])
-          await session.query('ROLLBACK')
-          return rowCount === 0
-        })
-        if (await this.#using(name, (session) => endPart(session, String(gid), isCommitted))) ended++
-      }
+    for (const name of this.#shards.keys()) {
+      const found = await this.#using(name, (session) => session.query(listed)).catch(failed)
+      for (const { gid } of found?.rows ?? []) if (await this.#recoverPart(name, String(gid)).catch(failed)) ended++
+    }
+    if (errors.length > 0) throw errors[0]
     return ended
+  }
+
+  /** False: it is no coordinator's, or somebody else has ended it. */
+  async #recoverPart(name: string, gid: string): Promise<boolean> {
+    const [, id, first] = PART.exec(gid) ?? []
+    if (id === undefined) return false
+    const isCommitted = await this.#using(Buffer.from(first!, 'hex').toString(), async (session) => {
+      await session.query('BEGIN ISOLATION LEVEL READ COMMITTED')
+      const { rowCount } = await session.query(NOTE, [id])
+      await session.query('ROLLBACK')
+      return rowCount === 0
+    })
+    return this.#using(name, (session) => endPart(session, gid, isCommitted))
   }
 
   async #connect(name: string): Promise<Held> {

@@ -16,7 +16,7 @@ async function bank() {
   const coordinatorOf = (wrap = (shard: Shard) => shard) =>
     new TransactionCoordinator(Object.fromEntries(dbs.map((db, at) => [`shard'${at}`, wrap(db.pool)])))
   const prepared = () => each('SELECT count(*)::int AS n FROM pg_prepared_xacts')
-  return { coordinatorOf, balances: () => each('SELECT n FROM account'), prepared }
+  return { dbs, coordinatorOf, balances: () => each('SELECT n FROM account'), prepared }
 }
 
 async function transfer(coordinator: TransactionCoordinator, by = 1): Promise<TwoPhaseCommit> {
@@ -94,4 +94,19 @@ test('another coordinator ends what a dead one has left', async () => {
     'in doubt true',
     'answered true',
   ])
+})
+
+test('a shard that is down keeps only its own transactions from being ended', async () => {
+  const { dbs, coordinatorOf, prepared } = await bank()
+  for (const first of ["shard'0", "shard'1"]) {
+    const tx = await coordinatorOf().begin()
+    const gid = `alopex:${tx.id}:0:${Buffer.from(first).toString('hex')}`
+    await tx.executeOnShard(first, 'SELECT')
+    await tx.executeOnShard("shard'2", `PREPARE TRANSACTION '${gid}'`)
+    await tx.rollback()
+  }
+  const down: Shard = { connect: () => Promise.reject(new Error('it is down')) }
+  await expect(coordinatorOf((shard) => (shard === dbs[0]!.pool ? down : shard)).recover()).rejects.toThrow('is down')
+  expect(await prepared()).toEqual([0, 0, 1])
+  expect(await coordinatorOf().recover()).toBe(1)
 })
