@@ -178,9 +178,11 @@ async function tablesOf(
     return true
   }
   if (node.rels === undefined || node.rels.length === 0) {
-    for (const row of [...ddl.editor.ownAll('relation')]) {
-      if ((row.kind !== 'r' && row.kind !== 'm') || (row.session !== undefined && row.session !== ddl.session.pid))
-        continue
+    const all = [...ddl.editor.ownAll('relation')].filter(
+      ({ kind, session }) => (kind === 'r' || kind === 'm') && (session === undefined || session === ddl.session.pid),
+    )
+    if (!skipLocked) await lockTogether(ddl, all.filter(mine))
+    for (const row of all) {
       if (!mine(row)) {
         refused(row)
         continue
@@ -192,7 +194,12 @@ async function tablesOf(
     return out
   }
   const named = node.rels.flatMap((each) => ('VacuumRelation' in each ? [each.VacuumRelation] : []))
-  for (const { relation } of named) if (lookUpRelation(ddl, relation!) === undefined) throw noRelation(ddl, relation!)
+  const wanted = named.flatMap(({ relation }) => {
+    const found = lookUpRelation(ddl, relation!)
+    if (found === undefined) throw noRelation(ddl, relation!)
+    return mine(found) ? [found, ...partitionsBelow(ddl.editor, found).filter(mine)] : []
+  })
+  if (!skipLocked) await lockTogether(ddl, wanted)
   for (const { relation, va_cols } of named) {
     const found = lookUpRelation(ddl, relation!)
     if (found !== undefined && !mine(found)) {
@@ -200,7 +207,6 @@ async function tablesOf(
       continue
     }
     if (skipLocked && found !== undefined && !(await lock(found))) continue
-    if (!skipLocked && found !== undefined) await untilFree(ddl, partitionsBelow(ddl.editor, found).filter(mine))
     const row = await openRelation(ddl, relation!, 'share-update-exclusive')
     if (row === undefined) {
       warning(ddl, '42P01', `skipping ${verb} of "${relation!.relname}" --- relation no longer exists`)
@@ -250,13 +256,18 @@ async function tablesOf(
   return out
 }
 
-/** Partitions are waited for before their table is locked: whoever holds one may want the table too, to drop another. */
-async function untilFree(ddl: Ddl, partitions: readonly RelationRow[]): Promise<void> {
+/** Then it keeps what it has, and waits for the rest in turn: they may never all be free at once. */
+const GIVING_WAY_MAX = 10
+
+/** Holds none while it waits for one: whoever has that may want the others too. PostgreSQL has a transaction for each. */
+async function lockTogether(ddl: Ddl, tables: readonly RelationRow[]): Promise<void> {
   const txn = ddl.session.transaction.ensure()
-  for (const { oid } of partitions) {
-    const unlocked = txn.savepoint()
-    await lockRelation(ddl, oid, 'share-update-exclusive')
+  const unlocked = txn.savepoint()
+  for (let round = 0; round < GIVING_WAY_MAX; round++) {
+    const busy = tables.find(({ oid }) => !tryLockRelation(ddl, oid, 'share-update-exclusive'))
+    if (busy === undefined) return
     txn.rollbackTo(unlocked)
+    await lockRelation(ddl, busy.oid, 'share-update-exclusive')
   }
 }
 

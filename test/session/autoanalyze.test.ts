@@ -53,6 +53,18 @@ test('a locked table is left for later', async () => {
   await e.close()
 })
 
+test.each(['VACUUM', 'ANALYZE', 'ANALYZE a, b'])('%s holds no table while it waits for another', async (command) => {
+  const e = await openEmbedded()
+  await e.ask('CREATE TABLE a (id int); CREATE TABLE b (id int)')
+  await e.ask('BEGIN; ALTER TABLE b ADD more int')
+  const waiting = e.ask(command, 'other')
+  await until(e, 'SELECT count(*) FROM pg_locks WHERE NOT granted', '1')
+  expect(await e.ask('ALTER TABLE a ADD more int')).toBe('ALTER TABLE')
+  await e.ask('COMMIT')
+  expect(await waiting).toBe(command.split(' ')[0])
+  await e.close()
+})
+
 test('a partitioned table is analyzed when it has grown, and not again', async () => {
   const e = await openEmbedded(SETTINGS)
   await e.ask('CREATE TABLE whole (id int) PARTITION BY RANGE (id); CREATE TABLE part PARTITION OF whole DEFAULT')
