@@ -23,7 +23,8 @@ const mustKeepStep = (env: CompileEnv): Test =>
   env.isDrained === true && env.isObserved !== true ? isRoutine : leavesTrace
 
 /** Whether each row is handed on before the expression is evaluated for the next. */
-export const goesRowByRow = (e: Expression, env: CompileEnv): boolean => acts(e, env.catalog, mustKeepStep(env))
+export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
+  acts(e, env.catalog, mustKeepStep(env)) || (env.isObserved === true && usesState(e, env.catalog))
 
 /** The same for a plan that runs again for each row. */
 export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean => planActs(plan, env.catalog, mustKeepStep(env))
@@ -58,6 +59,8 @@ const STATES = [
   { writers: ['set_config'], readers: ['current_setting'] },
 ]
 const OF_STATE: ReadonlySet<string> = new Set(STATES.flatMap(({ writers, readers }) => [...writers, ...readers]))
+const usesState = (e: Expression, catalog: Catalog): boolean =>
+  some(e, (node) => node.kind === 'call' && OF_STATE.has(catalog.function(node.function)?.name ?? ''))
 
 /** Whether the plan may read a sequence or setting that it changes. Its rows then go one by one, even if all are wanted. */
 export function observesItself(plan: Plan, catalog: Catalog): boolean {

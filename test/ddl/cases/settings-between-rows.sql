@@ -7,3 +7,7 @@ select set_config('timezone', z, true), age(current_date::timestamp), age(curren
 select set_config('my.z', z, true), current_setting('my.z'), z = any (string_to_array(current_setting('my.z'), ',')) from z;
 select h, count(*) from (select set_config('timezone', z, true), extract(hour from t) h from z, generate_series(1, 2000)) s group by 1 order by 1;
 select set_config('my.z', z, true), (select current_setting('my.z') where t is not null) from z;
+create table ticks as select generate_series(1, 5) n;
+set my.sum = '0';
+select set_config('my.sum', sum::text, true) from (select n + current_setting('my.sum')::int as sum from ticks offset 0) s;
+select set_config('my.sum', (2 * n)::text, true) from ticks where n > current_setting('my.sum')::int;
