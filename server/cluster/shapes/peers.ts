@@ -116,7 +116,7 @@ export class Peers {
     // That it does not answer shows in `nodes`.
     const state = await call.ask({ kind: 'state' }).catch(() => undefined)
     this.#asked.delete(member)
-    if (state === undefined || this.#closing.signal.aborted) return
+    if (state === undefined || this.#closing.signal.aborted || !this.members.includes(member)) return
     this.#heard.set(member.id, { at: Date.now(), state })
     hear(state)
     if (state.epoch === this.#apart.epoch) void this.#reach(member)
