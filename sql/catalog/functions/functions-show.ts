@@ -101,7 +101,7 @@ function statisticsText(c: CatalogCallContext, wanted: number, part: 'whole' | '
     ...object.columns.map((column) => quoteIdentifier(table.columns[column - 1]!.name)),
     ...object.expressions.map((e) => {
       const text = expressionText(c, e, table, true)
-      return bareCall(e) ? text : `(${text})`
+      return bareCall(c, e) ? text : `(${text})`
     }),
   ].join(', ')
   if (part === 'columns') return columns

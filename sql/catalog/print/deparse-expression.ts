@@ -25,6 +25,7 @@ import {
   quoteIdentifier,
   quoteQualified,
 } from '../names.ts'
+import { withoutHiddenOperator } from './hidden-operators.ts'
 import type { Printer } from './printer.ts'
 import { type RowAgainstQuery, regrouped, rowAgainstQuery } from './row-against-query.ts'
 import { type Pieces, xmlPieces } from './xml-text.ts'
@@ -40,13 +41,14 @@ export function valueText(scope: Printer['scope'], type: Oid, value: Value): str
 }
 
 /** `implicit`: casts that nobody wrote are shown too, where leaving them out could change what the text means. */
-export function printExpression(p: Printer, e: Expression, implicit: boolean): void {
-  if (p.options.planned?.(p, e) === true) return
-  const comparison = rowAgainstQuery(e)
+export function printExpression(p: Printer, bound: Expression, implicit: boolean): void {
+  if (p.options.planned?.(p, bound) === true) return
+  const comparison = rowAgainstQuery(bound)
   if (comparison !== undefined) {
     printRowAgainstQuery(p, comparison)
     return
   }
+  const e = withoutHiddenOperator(p.scope, bound)
   switch (e.kind) {
     case 'const':
       printConst(p, e, 'needed')
@@ -465,11 +467,11 @@ const PG_CATALOG = oid(11)
 const looksLikeFunction = (e: Call): boolean => e.display === 'function' || e.display === 'syntax'
 
 /** Stands without parentheses where a column's name could stand. */
-export const bareCall = (e: Expression): boolean =>
+export const bareCall = (scope: NameScope, e: Expression): boolean =>
   (e.kind === 'call' && (e.display === 'function' || e.display === 'syntax')) ||
   e.kind === 'coalesce' ||
   e.kind === 'min-max' ||
-  e.kind === 'nullif' ||
+  withoutHiddenOperator(scope, e).kind === 'nullif' ||
   e.kind === 'sql-value'
 
 /** A length coercion's typmod is its second argument. */

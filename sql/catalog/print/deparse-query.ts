@@ -516,8 +516,8 @@ function printFunctionSource(p: Printer, relation: FunctionRelation, name: strin
 
 /** FROM takes only what looks like a call. */
 function printSourceCall(p: Printer, e: Expression): void {
-  const text = p.capture(() => printExpression(p, e, bareCall(e)))
-  p.text += bareCall(e) ? text : `CAST(${text} AS ${formatType(p.scope, e.type, e.typmod)})`
+  const text = p.capture(() => printExpression(p, e, bareCall(p.scope, e)))
+  p.text += bareCall(p.scope, e) ? text : `CAST(${text} AS ${formatType(p.scope, e.type, e.typmod)})`
 }
 
 function printList<T>(p: Printer, list: readonly T[], print: (each: T, i: number) => void): void {

@@ -66,7 +66,7 @@ export function keyText(
 ): string {
   if (key.expression === undefined) return quoteIdentifier(table.columns[key.column - 1]!.name)
   const text = expressionText(scope, key.expression, table, pretty)
-  return bareCall(key.expression) ? text : `(${text})`
+  return bareCall(scope, key.expression) ? text : `(${text})`
 }
 
 /** pg_get_indexdef(index, column, pretty): `column` 0 gives the whole command, n the n-th key alone. */

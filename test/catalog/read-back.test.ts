@@ -1,0 +1,67 @@
+/** A printed definition means the same when it is read back, also where PostgreSQL's own text would not. */
+import { afterAll, afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
+import type { Session } from '../../sql/session/session.ts'
+import { type Open, openMemory, runScript } from '../ddl/run.ts'
+
+let server: Open
+let session: Session
+
+/** The lines that the last statement answers. */
+async function run(...statements: string[]): Promise<string[]> {
+  let text = ''
+  for (const statement of statements) {
+    text = await runScript(session, `${statement};\n`)
+    expect(text).not.toContain('ERROR')
+  }
+  return text.split('\n').slice(1, -1)
+}
+
+/** Runs the text that an expression gives. Like a dump, it is made and read without a search path. */
+const restore = (text: string) => run("set search_path = ''", `do $$begin execute ${text}; end$$`, 'reset search_path')
+
+async function expectSameView(query: string): Promise<void> {
+  const rows = await run(`create view v as ${query}`, 'table v')
+  for (const pretty of [false, true]) {
+    await restore(`'create or replace view public.v as ' || pg_get_viewdef('public.v', ${pretty})`)
+    expect(await run('table v')).toEqual(rows)
+  }
+}
+
+beforeAll(async () => {
+  server = await openMemory()
+  session = await server.connect()
+  await run(
+    'create extension citext',
+    'create extension hstore',
+    'create domain email citext',
+    'create table t (a int primary key, b text, c citext, h hstore)',
+    "insert into t values (1, 'a', 'A', 'a=>1'), (2, 'B', 'B', 'b=>1'), (3, null, null, null)",
+  )
+})
+beforeEach(async () => void (await run('begin')))
+afterEach(() => run('rollback'))
+afterAll(async () => {
+  await session.close()
+  await server.close()
+})
+
+test.each([
+  "select c is distinct from 'a' x, c::email is not distinct from b::email y from t",
+  "select h is distinct from 'a=>1' x, (nullif(h, 'b=>1'))['a'] from t",
+  "select nullif(c, 'a'), x from t, nullif(c, 'b') x",
+  "select case c::email when 'a' then 1 when null then 2 else 3 end from t",
+  "select (c, a) < ('a', 0) x, (1, c) >= (1, 'a') y, (c, c) > ('a', 'a') z from t",
+])('an operator that cannot be given its schema: %s', expectSameView)
+
+test('a restored unique index on NULLIF still ignores case', async () => {
+  await run("create unique index old on t (nullif(c, ''))")
+  await restore("replace(pg_get_indexdef('public.old'::regclass), 'old', 'new')")
+  expect(await run('drop index old', "insert into t values (4, '', 'a') on conflict do nothing")).toEqual([
+    'INSERT 0 0',
+  ])
+})
+
+test('a function compares as it did when it was made, under any search path', async () => {
+  await run("create function f(c citext) returns bool return c is distinct from 'a'", "set search_path = ''")
+  expect(await run("select public.f('A')")).toEqual(['f', 'f'])
+})
