@@ -65,3 +65,24 @@ test('a function compares as it did when it was made, under any search path', as
   await run("create function f(c citext) returns bool return c is distinct from 'a'", "set search_path = ''")
   expect(await run("select public.f('A')")).toEqual(['f', 'f'])
 })
+
+test.each([
+  ['select from u q(x, y) where y = 1', 'drop i'],
+  ['select from u cross join (select 1 a) x join (select 1 a) y using (a)', 'add a int'],
+])('policies and rules follow the tables that they read: %s', async (query, change) => {
+  await run(
+    'create table u (i int, k int)',
+    `create policy p on t using (exists (${query}))`,
+    `create rule r as on insert to t where exists (${query}) do instead nothing`,
+    `alter table u ${change}`,
+  )
+  await restore("(select format('alter policy p on public.t using (%s)', qual) from pg_policies)")
+  await restore("(select replace(definition, 'CREATE', 'CREATE OR REPLACE') from pg_rules where rulename = 'r')")
+})
+
+test("a publication's condition has its schemas", async () => {
+  await run("create publication p for table t where (c = 'a')")
+  await restore(
+    "(select 'alter publication p set table public.t where ' || pg_get_expr(prqual, prrelid) from pg_publication_rel)",
+  )
+})

@@ -126,6 +126,8 @@ function* expressionsOf(c: CatalogCallContext, row: RelationRow): Iterable<Expre
     if (index?.predicate !== undefined) yield index.predicate
     for (const key of index?.keys ?? []) if (key.expression !== undefined) yield key.expression
   }
+  for (const { tables } of c.catalog.publications())
+    for (const { table, where } of tables) if (table === row.oid && where !== undefined) yield where
 }
 
 const MODE_WORDS: Readonly<Record<string, string>> = { i: '', o: 'OUT ', b: 'INOUT ', v: 'VARIADIC ', t: '' }

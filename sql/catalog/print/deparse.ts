@@ -8,7 +8,7 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { prettyViewSql } from '../builtin/builtin.ts'
 import type { ConstraintRow, ForeignKeyAction, IndexKey, RelationRow, TypeRow } from '../catalog.ts'
-import { withPresentColumns } from '../descriptors/stored-query.ts'
+import { presentExpression, withPresentColumns } from '../descriptors/stored-query.ts'
 import {
   collationName,
   type NameScope,
@@ -39,7 +39,7 @@ export function expressionText(
   pretty = false,
 ): string {
   const p = new Printer(scope, optionsOf(pretty), [levelOf(relation)], printQuery)
-  printExpression(p, e, false)
+  printExpression(p, presentExpression(scope.catalog, e), false)
   return p.text
 }
 

@@ -2,7 +2,7 @@
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Relation } from '../../plan/query.ts'
 import type { RelationRow, TriggerRow } from '../catalog.ts'
-import { columnInfo } from '../descriptors/stored-query.ts'
+import { columnInfo, presentExpression } from '../descriptors/stored-query.ts'
 import { type NameScope, quoteIdentifier } from '../names.ts'
 import { printExpression } from './deparse-expression.ts'
 import { printQuery } from './deparse-query.ts'
@@ -22,7 +22,7 @@ export function triggerCondition(scope: NameScope, table: RelationRow, when: Exp
   const query = { ...EMPTY_QUERY, relations: [relation('old'), relation('new')] }
   const level = { kind: 'query', query, names: ['old', 'new'], prefix: true } as const
   const p = new Printer(scope, { pretty, indent: false }, [level], printQuery)
-  printExpression(p, when, false)
+  printExpression(p, presentExpression(scope.catalog, when), false)
   return p.text
 }
 
