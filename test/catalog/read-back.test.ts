@@ -86,3 +86,14 @@ test("a publication's condition has its schemas", async () => {
     "(select 'alter publication p set table public.t where ' || pg_get_expr(prqual, prrelid) from pg_publication_rel)",
   )
 })
+
+test.each([
+  "select (timestamp '2020-01-01' + a * interval '1 day') at time zone ('U' || 'TC') from t",
+  'select (a = 1 or b is null) in (select false) from t',
+  'select row(a, b)::record = row(a, b)::record x, ((a, b), 1) = ((a, b), 1) y from t',
+  'select row(a, b)::record in (select (a, b) from t) x, row(a, b)::record = (select (a, b)) y from t',
+  'select a::"bit"::bit(4) x, (select array[a])::"bit"[]::bit(4)[] y from t',
+  'select * from coalesce(row(1, 2)) x(a int, b int)',
+  'values ((values (2), (1) order by 1 limit 1))',
+  'select a x, a y from t group by grouping sets ((x), (y)) order by y, x',
+])('parentheses, casts and names that the meaning needs: %s', expectSameView)

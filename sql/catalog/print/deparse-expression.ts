@@ -216,6 +216,13 @@ function operand(p: Printer, e: Expression, implicit: boolean, parent: Expressio
   if (needs) p.text += ')'
 }
 
+/** Before another row or a subquery, ROW() would be compared field by field, with other rules for NULL: a cast keeps it one value. */
+function leftOperand(p: Printer, left: Expression, right: Expression, parent: Expression): void {
+  operand(p, left, true, parent)
+  if (left.kind === 'row' && left.type === OID.record && (right.kind === 'row' || right.kind === 'subquery'))
+    p.text += '::record'
+}
+
 /** The node that will be seen once hidden casts are left out. */
 function shown(e: Expression, implicit: boolean): Expression {
   if (implicit) return e
@@ -270,7 +277,7 @@ const ENCLOSING = new Set<Expression['kind']>([
 
 /** Whether an operand needs no parentheses under this parent (ruleutils' isSimpleNode). */
 function isSimple(p: Printer, e: Expression, parent: Expression): boolean {
-  const parentEncloses = ENCLOSING.has(parent.kind) || (parent.kind === 'call' && looksLikeFunction(parent))
+  const parentEncloses = ENCLOSING.has(parent.kind) || (parent.kind === 'call' && parent.display === 'function')
   switch (e.kind) {
     case 'field':
       return parent.kind !== 'field'
@@ -383,8 +390,9 @@ export function printConst(
 }
 
 function printCast(p: Printer, inner: Expression, type: Oid, typmod: number, parent: Expression): void {
-  // A cast and the length coercion on top of it were written as one.
-  const arg = inner.type === type && inner.typmod < 0 && typmod >= 0 ? castOperand(inner) : inner
+  // A cast and the length coercion on top of it were written as one. Not so from an integer to bits: that cast takes the length itself.
+  const isOne = inner.type === type && inner.typmod < 0 && typmod >= 0 && !takesLength(inner)
+  const arg = isOne ? castOperand(inner) : inner
   if (arg.kind === 'const' && arg.type === type && arg.typmod === -1) {
     printConst(p, arg, 'never')
   } else {
@@ -392,6 +400,9 @@ function printCast(p: Printer, inner: Expression, type: Oid, typmod: number, par
   }
   p.text += `::${formatType(p.scope, type, typmod)}`
 }
+
+const takesLength = (e: Expression): boolean =>
+  e.kind === 'array-coerce' ? takesLength(e.element) : e.kind === 'call' && e.args.length > 1
 
 function castOperand(e: Expression): Expression {
   if (e.kind === 'relabel') return isCollate(e) ? e : e.arg
@@ -430,7 +441,7 @@ function printCall(p: Printer, e: Call, implicit: boolean): void {
         operand(p, left!, true, e)
         return
       }
-      operand(p, left!, true, e)
+      leftOperand(p, left!, right, e)
       p.text += ` ${operatorName(p, e.operator!)} `
       operand(p, right, true, e)
     })
@@ -655,7 +666,7 @@ function printSubquery(p: Printer, e: Extract<Expression, { kind: 'subquery' }>)
   if (link.kind === 'exists') {
     p.text += 'EXISTS ('
   } else if (link.kind === 'any' || link.kind === 'all') {
-    if (link.left.length === 1) printExpression(p, link.left[0]!, true)
+    if (link.left.length === 1) leftOperand(p, link.left[0]!, e, e)
     else printList(p, '(', link.left, ')', printItem)
     const name = rowOperatorName(p, link.operators)
     p.text += link.kind === 'all' ? ` ${name} ALL (` : name === '=' ? ' IN (' : ` ${name} ANY (`

@@ -4,8 +4,8 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { columnsOfCall } from '../../plan/function-columns.ts'
-import type { Cte, FromItem, Query, Relation, RowLock, Sample, SetOperation } from '../../plan/query.ts'
-import { replaceVars, some } from '../../plan/walk.ts'
+import type { Cte, FromItem, Query, Relation, RowLock, Sample, SetOperation, Target } from '../../plan/query.ts'
+import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { clipBytes } from '../../types/text/chars.ts'
@@ -163,7 +163,7 @@ function printTail(p: Printer, query: Query): void {
     query.orderBy.forEach((key, i) => {
       if (i > 0) p.text += ', '
       if (query.setOperation !== undefined) p.text += String(key.target + 1)
-      else printSortExpression(p, query.targets[key.target]!.expression)
+      else printKey(p, query, key.target)
       p.text += direction(key)
     })
   }
@@ -188,6 +188,14 @@ function printTail(p: Printer, query: Query): void {
     p.text += ` OF ${quoteIdentifier(nameOf(p, lock.relation))}`
     if (lock.policy !== 'wait') p.text += lock.policy === 'nowait' ? ' NOWAIT' : ' SKIP LOCKED'
   }
+}
+
+/** An expression stands for the first output column that has it, but grouping sets tell equal columns apart. */
+function printKey(p: Printer, { targets, groupingSets }: Query, target: number): void {
+  const { expression, junk } = targets[target]!
+  const isEarlier = (each: Target, i: number): boolean => i < target && sameExpression(each.expression, expression)
+  if (groupingSets !== undefined && !junk && targets.some(isEarlier)) p.text += String(target + 1)
+  else printSortExpression(p, expression)
 }
 
 /** A lock on a subquery or view is bound as locks on the tables inside it. */
@@ -215,7 +223,7 @@ function nameOf(p: Printer, relation: number): string {
 }
 
 /** SELECT of all columns of one VALUES list and nothing else: printed as VALUES. */
-function simpleValues(query: Query): Extract<Relation, { kind: 'values' }> | undefined {
+function simpleValues(p: Printer, query: Query): Extract<Relation, { kind: 'values' }> | undefined {
   const relation = query.relations[0]
   if (
     relation?.kind !== 'values' ||
@@ -231,6 +239,8 @@ function simpleValues(query: Query): Extract<Relation, { kind: 'values' }> | und
     query.distinct.kind !== 'none'
   )
     return undefined
+  // Bare VALUES cannot be given the name by which ORDER BY would call it.
+  if (query.orderBy.length > 0 && nameOf(p, 0) !== '*VALUES*') return undefined
   const plain = query.targets.every(
     ({ expression: e }, i) => e.kind === 'var' && e.level === 0 && e.relation === 0 && e.column === i + 1,
   )
@@ -254,7 +264,7 @@ function printPlainSelect(p: Printer, query: Query, namesVisible: boolean, names
     p.indentLevel += STANDARD
     p.text += ' '
   }
-  const values = simpleValues(query)
+  const values = simpleValues(p, query)
   if (values?.columns.every((_, i) => (names?.[i] ?? query.targets[i]!.name) === `column${i + 1}`) === true) {
     printValues(p, values.rows)
     return
@@ -265,7 +275,7 @@ function printPlainSelect(p: Printer, query: Query, namesVisible: boolean, names
     p.text += ' DISTINCT ON ('
     query.distinct.targets.forEach((target, i) => {
       if (i > 0) p.text += ', '
-      printSortExpression(p, query.targets[target]!.expression)
+      printKey(p, query, target)
     })
     p.text += ')'
   }
@@ -529,9 +539,9 @@ function printList<T>(p: Printer, list: readonly T[], print: (each: T, i: number
 
 /** It takes two OUT parameters to describe a record. */
 const needsDefinition = (p: Printer, call: Expression): boolean =>
-  call.kind === 'call' &&
   call.type === OID.record &&
-  (p.scope.catalog.function(call.function)?.argModes ?? []).filter((mode) => 'obt'.includes(mode)).length < 2
+  (call.kind !== 'call' ||
+    (p.scope.catalog.function(call.function)?.argModes ?? []).filter((mode) => 'obt'.includes(mode)).length < 2)
 
 function columnDefinitions(p: Printer, columns: Relation['columns']): string {
   const { catalog } = p.scope
@@ -558,7 +568,7 @@ function refersOut(relation: Extract<Relation, { kind: 'function' }>): boolean {
 function printGroupBy(p: Printer, query: Query): void {
   if (query.groupBy.length === 0 && query.groupingSets === undefined) return
   p.keyword(' GROUP BY ', -STANDARD, STANDARD, 1)
-  const key = (i: number): void => printSortExpression(p, query.targets[query.groupBy[i]!.target]!.expression)
+  const key = (i: number): void => printKey(p, query, query.groupBy[i]!.target)
   if (query.groupingSets === undefined) {
     query.groupBy.forEach((_, i) => {
       if (i > 0) p.text += ', '

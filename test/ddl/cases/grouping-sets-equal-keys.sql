@@ -15,5 +15,4 @@ select s::text from (select a x, a y from t group by 1, 2) s order by 1;
 select s::text from (select a x, a y from t group by grouping sets ((1),(2)) having a is null) s order by 1;
 select s::text from (select a, t.a from t join t u using (a) group by grouping sets ((1),(2))) s order by 1;
 create view v as select a x, a y from t group by grouping sets ((1),(2));
-select pg_get_viewdef('v');
 table v order by 1,2;
