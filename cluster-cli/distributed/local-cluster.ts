@@ -73,7 +73,7 @@ export class LocalCluster {
   ): Promise<LocalCluster> {
     if (LocalCluster.isIn(folder))
       throw new Error(`${folder} holds a cluster already: alopex-cluster start --data ${folder}`)
-    if (existsSync(folder) && readdirSync(folder).length > 0)
+    if (existsSync(folder) && readdirSync(folder).some((entry) => entry !== 'lost+found'))
       throw new Error(`${folder} is not empty: name another, or delete it if an init or recover was broken off there`)
     if (Math.abs(port - clusterPort) < count || Math.max(port, clusterPort) + count > 65_536)
       throw new Error(`${count} nodes need ${count} ports from --port on, and ${count} others from --cluster-port on`)

@@ -1,14 +1,16 @@
 /** Recovery from copies of different ages. With whole clusters: ranges/far.test.ts. */
 
-import { mkdtempSync, rmSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { LocalCluster } from '../../cluster-cli/distributed/local-cluster.ts'
 import { hasGap, partsOf } from '../../cluster-cli/recover/choice.ts'
 import { mendAndReport } from '../../cluster-cli/recover/report.ts'
 import { Database } from '../../server/library/alopex.ts'
 import { key } from '../../storage/keys/brand.ts'
 import { TABLES } from '../../storage/keys/map.ts'
+import { freePort } from '../support/server.ts'
 
 test('a merged range is put together from its former parts, the newest last', () => {
   const copy = (id: number, from: string, to: string, index: number) =>
@@ -31,6 +33,15 @@ test('a merged range is put together from its former parts, the newest last', ()
     true,
     true,
   ])
+})
+
+test("a new cluster's folder may be a mount point with lost+found", async () => {
+  const volume = mkdtempSync(join(tmpdir(), 'alopex-recover-'))
+  onTestFinished(() => rmSync(volume, { recursive: true }))
+  mkdirSync(join(volume, 'lost+found'))
+  const fill = () => Promise.reject(new Error('it came to be filled'))
+  await expect(LocalCluster.init(volume, 1, await freePort(), await freePort(), fill)).rejects.toThrow('to be filled')
+  expect(readdirSync(volume)).toEqual(['lost+found'])
 })
 
 test('no query reads a stale index, although a unique one cannot be built anew', async () => {
