@@ -24,6 +24,8 @@ export interface BindContext {
   readonly catalog: Catalog
   /** Namespace oids in order, pg_catalog included (first unless it is listed); the temporary schema first of all. */
   readonly searchPath: readonly Oid[]
+  /** Found beside those on the path: some of a printed body's have no place for their schema. */
+  readonly knownOperators?: ReadonlySet<Oid>
   /** Who binds the statement. */
   readonly user?: Oid
   readonly typeContext: TypeContext

@@ -1,9 +1,11 @@
 /** The body of a function or procedure in SQL as parse trees, and the names that it has for its parameters. */
 import type { Node } from '@pgsql/types'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
+import { SYSTEM_PATH } from '../catalog/names.ts'
 import { systemScope } from '../catalog/print/deparse.ts'
-import { bodyText, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
+import { bodyText, isPrintable, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
+import { nodesOf } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import type { BindContext } from './context.ts'
 
@@ -42,6 +44,15 @@ export function standardBody(node: Node): readonly Node[] {
   if ('List' in node) return (node.List.items ?? []).flatMap(standardBody)
   // An empty body is a list of one empty node.
   return Object.keys(node).length === 0 ? [] : [node]
+}
+
+/** A body that is printed from its trees is read with the path that it was printed for: nothing in the caller's may stand in. */
+export function lookupsIn({ statements }: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators'>> {
+  if (statements?.every(isPrintable) !== true) return {}
+  const operators = nodesOf(statements).flatMap((node) =>
+    'operators' in node ? node.operators : 'operator' in node ? (node.operator ?? []) : [],
+  )
+  return { searchPath: SYSTEM_PATH, knownOperators: new Set(operators) }
 }
 
 export const namesIn = (row: FunctionRow): NonNullable<BindContext['routine']> => ({

@@ -13,7 +13,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
-import { namesIn, statementsOf } from '../binder/routine-body.ts'
+import { lookupsIn, namesIn, statementsOf } from '../binder/routine-body.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { runPlan } from '../executor/executor.ts'
 import { Pause } from '../executor/operator.ts'
@@ -76,6 +76,7 @@ export function routineContext(
 ): BindContext {
   return {
     ...bindContext(session, source, types, true),
+    ...lookupsIn(row),
     routine: { ...namesIn(row), collation },
   }
 }

@@ -97,3 +97,18 @@ test.each([
   'values ((values (2), (1) order by 1 limit 1))',
   'select a x, a y from t group by grouping sets ((x), (y)) order by y, x',
 ])('parentheses, casts and names that the meaning needs: %s', expectSameView)
+
+test.each(['invoker', 'definer'])(
+  "the caller's path changes nothing in a standard body, of security %s",
+  async (of) => {
+    await run(
+      `create function f(a int[]) returns text security ${of} return cardinality(a)::text`,
+      'create function g() returns bool return false',
+      `create or replace function g() returns bool security ${of} return (1, 'a'::citext) in (select a, c from t)`,
+      'create function cardinality(int[]) returns int return 0',
+      'create temp table text ()',
+    )
+    expect(await run("select f('{7}')")).toEqual(['f', '1'])
+    expect(await run("set search_path = ''", 'select public.g()')).toEqual(['g', 't'])
+  },
+)

@@ -129,14 +129,13 @@ interface OperatorCandidate extends Candidate {
 
 function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] {
   const namespace = op.schema === undefined ? undefined : requireRoutineNamespace(b, op.schema, location)
+  const isFound = (row: OperatorRow) => pathRank(b, row.namespace) >= 0 || b.knownOperators?.has(row.oid) === true
   const found = b.catalog
     .operatorsByName(op.name)
-    .filter(
-      (row) =>
-        row.kind === kind && (namespace === undefined ? pathRank(b, row.namespace) >= 0 : row.namespace === namespace),
-    )
+    .filter((row) => row.kind === kind && (namespace === undefined ? isFound(row) : row.namespace === namespace))
+  const rank = ({ namespace: own }: OperatorRow) => (pathRank(b, own) < 0 ? Number.POSITIVE_INFINITY : pathRank(b, own))
   const hides = (first: OperatorRow, row: OperatorRow): boolean =>
-    first.left === row.left && first.right === row.right && pathRank(b, first.namespace) < pathRank(b, row.namespace)
+    first.left === row.left && first.right === row.right && rank(first) < rank(row)
   const seen = found.some(({ owner }) => owner !== undefined)
     ? found.filter((row) => !found.some((first) => hides(first, row)))
     : found

@@ -18,7 +18,7 @@ import { SqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 import { bindRoutineResult } from '../routine.ts'
-import { type BodyReader, namesIn, statementsOf } from '../routine-body.ts'
+import { type BodyReader, lookupsIn, namesIn, statementsOf } from '../routine-body.ts'
 import { bindQuery } from '../select/select.ts'
 
 /** Who reads bodies. */
@@ -117,7 +117,7 @@ function boundBody(binder: BodyBinder, row: FunctionRow, call: Call, listed?: re
   if (nodes.length !== 1 || !('SelectStmt' in nodes[0]!) || nodes[0].SelectStmt.intoClause !== undefined)
     return undefined
   const types = row.argTypes.map((type, i) => (catalog.typeRow(type)?.kind === 'p' ? call.args[i]!.type : type))
-  const b = { ...binder.contextFor(source, types), routine: namesIn(row) }
+  const b = { ...binder.contextFor(source, types), ...lookupsIn(row), routine: namesIn(row) }
   // By standard_conforming_strings.
   b.dependsOnSettings = row.body!.includes('\\')
   const written = bindQuery(b, undefined, nodes[0])
