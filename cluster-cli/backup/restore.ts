@@ -71,23 +71,13 @@ export async function restoreBackup(
   finish?: (folder: string) => Promise<void>,
 ): Promise<Checked> {
   const found = await archive.read(name)
-  const target = resolve(data)
-  const there = await entriesOf(target)
-  const [parent, prefix] =
-    there === undefined ? [dirname(target), `.${basename(target)}${RESTORING}`] : [target, RESTORING]
-  if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry, prefix)) === true)
-    throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
-  await mkdir(parent, { recursive: true })
-  for (const entry of await readdir(parent))
-    if (isAbandoned(entry, prefix)) await rm(join(parent, entry), { recursive: true })
   const bytes = found.backup.files.reduce((sum, file) => sum + file.bytes, 0)
-  const { bavail, bsize } = await statfs(parent)
-  if (bavail * bsize < bytes)
-    throw new BackupError(`${parent} has room for ${bavail * bsize} bytes, and the backup has ${bytes}`)
-  progress.begin('restoring', bytes)
-  const coming = join(parent, `${prefix}${process.pid}`)
-  try {
-    await mkdir(coming, { mode: 0o700 })
+  await putTogether(data, async (coming) => {
+    const parent = dirname(coming)
+    const { bavail, bsize } = await statfs(parent)
+    if (bavail * bsize < bytes)
+      throw new BackupError(`${parent} has room for ${bavail * bsize} bytes, and the backup has ${bytes}`)
+    progress.begin('restoring', bytes)
     const rest = found.backup.files.find((file) => file.name === REST_FILE)
     for (const file of found.backup.files.filter((each) => each !== rest)) {
       if (basename(file.name) !== file.name)
@@ -98,13 +88,31 @@ export async function restoreBackup(
       await (await import('./rest.ts')).addRest(coming, counting(archive.contents(rest), progress))
     await finish?.(coming)
     alterSetting(systemFileOf(coming), HOLD_SAGAS_BEFORE, new Date().toISOString())
+  })
+  return { name: found.name, files: found.backup.files.length, bytes }
+}
+
+/** `fill` makes a store in an empty folder, which then becomes `data`. */
+export async function putTogether(data: string, fill: (coming: string) => Promise<void>): Promise<void> {
+  const target = resolve(data)
+  const there = await entriesOf(target)
+  const [parent, prefix] =
+    there === undefined ? [dirname(target), `.${basename(target)}${RESTORING}`] : [target, RESTORING]
+  if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry, prefix)) === true)
+    throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
+  await mkdir(parent, { recursive: true })
+  for (const entry of await readdir(parent))
+    if (isAbandoned(entry, prefix)) await rm(join(parent, entry), { recursive: true })
+  const coming = join(parent, `${prefix}${process.pid}`)
+  try {
+    await mkdir(coming, { mode: 0o700 })
+    await fill(coming)
     await (there === undefined ? rename(coming, target) : moveEntries(coming, target))
     await syncPath(parent)
   } catch (error) {
     await rm(coming, { recursive: true, force: true })
     throw error
   }
-  return { name: found.name, files: found.backup.files.length, bytes }
 }
 
 /** What a restore that was killed has left. */

@@ -5,8 +5,8 @@
  */
 
 import { existsSync } from 'node:fs'
-import { chmod, copyFile, mkdir, mkdtemp, rename, rm } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { copyFile, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import { join } from 'node:path'
 import { putWhole } from '../../server/cluster/store/whole.ts'
 import { systemFileOf } from '../../server/config/config.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
@@ -40,15 +40,14 @@ export interface Recovered {
 
 const PAGE_ROWS = 4096
 
-/** `finish`: what else is done in the store before it is moved to `target`, which is not there yet, or empty. */
+/** `finish`: what else is done in the store before it is moved into `target`, an empty folder. */
 export async function assemble(
   folders: readonly string[],
   target: string,
   finish: (store: string, ranges: readonly Recovered[]) => Promise<void>,
 ): Promise<void> {
   checkSameCluster(folders)
-  await mkdir(dirname(target), { recursive: true })
-  const scratch = await mkdtemp(join(dirname(target), '.recovering-'))
+  const scratch = await mkdtemp(join(target, '.recovering-'))
   const survivors: Survivor[] = []
   const close = (): Promise<unknown> => Promise.all(survivors.map(({ engine }) => engine.close()))
   try {
@@ -59,9 +58,8 @@ export async function assemble(
     await close()
     if (existsSync(systemFileOf(base.folder))) await copyFile(systemFileOf(base.folder), systemFileOf(base.path))
     await finish(base.path, ranges)
-    await chmod(base.path, 0o700)
-    await rename(base.path, target)
-    await syncPath(dirname(target))
+    for (const entry of await readdir(base.path)) await rename(join(base.path, entry), join(target, entry))
+    await syncPath(target)
   } finally {
     await close()
     await rm(scratch, { recursive: true, force: true })

@@ -1,5 +1,5 @@
 /** `alopex-cluster recover`: when a majority is lost for good, the folders that are left become a new cluster, or a single server's. */
-import { existsSync, readdirSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { type Command, Option } from 'commander'
 import { sayStarted, upTo } from '../distributed/cluster-commands.ts'
@@ -34,7 +34,6 @@ export function addRecoveryCommands(program: Command): void {
       const folders = given.flatMap(nodesIn)
       const fill = (store: string): Promise<void> => recover(folders, resolve(store))
       if (single) {
-        if (existsSync(data) && readdirSync(data).length > 0) throw new Error(`${data} is not empty`)
         await inNewFolder(data, () => fill(data))
         say(`start it by: alopex-server --data ${data}`)
         return
@@ -55,7 +54,10 @@ function nodesIn(folder: string): readonly string[] {
 
 async function recover(folders: readonly string[], target: string): Promise<void> {
   const [{ assemble }, { mendAndReport }] = await Promise.all([import('./assemble.ts'), import('./report.ts')])
-  await assemble(folders, target, async (store, ranges) => say(await mendAndReport(store, ranges)))
+  const { putTogether } = await import('../backup/restore.ts')
+  await putTogether(target, (coming) =>
+    assemble(folders, coming, async (store, ranges) => say(await mendAndReport(store, ranges))),
+  )
 }
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`)

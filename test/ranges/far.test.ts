@@ -2,7 +2,7 @@
 import { execFile, spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdtempSync, rmSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import type { Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -183,6 +183,8 @@ test('the folders that are left are recovered, and none passes for the whole', S
   await sql("alter database alopex set alopex.moved_to = 'elsewhere'")
   await Promise.all(nodes.filter(({ running }) => running).map((node) => node.kill()))
 
+  mkdirSync(join(folder, 'volume', 'lost+found'), { recursive: true })
+  symlinkSync('volume', join(folder, 'all'))
   expect(await recover('all', 'node1', 'node3', 'node4')).toContain('no commit that was answered is missing')
   const all = await opened('all')
   expect(await ask(all, audit(acknowledged))).toEqual(BALANCED)
