@@ -236,6 +236,8 @@ export interface PolicyCheck {
   readonly of: 'inserted' | 'updated' | 'conflicting' | 'to update' | 'to delete'
   /** A restrictive policy's name. */
   readonly policy: string | undefined
+  /** It is no policy, but the condition of a view that the change has come through. */
+  readonly view?: string
   readonly condition: Expression
 }
 

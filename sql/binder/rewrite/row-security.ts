@@ -89,7 +89,7 @@ class Security {
         const condition = rules.visible(command as PolicyCommand, bind)
         from = from.map((item) => guarded(item, at, condition))
       }
-      if (modify?.relation === at) policies = checksOf(query, modify, at, rules, bind)
+      if (modify?.relation === at) policies = [...checksOf(query, modify, at, rules, bind), ...(modify.policies ?? [])]
     })
     if (from === query.from && policies === undefined) return query
     return {

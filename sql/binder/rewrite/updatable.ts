@@ -214,6 +214,13 @@ function throughView(
       column: column(each.column, false),
     })),
     onConflict: conflict && movedConflict(replaceVars(conflict, moved), column),
+    ...(conflict?.kind === 'update' &&
+      condition !== undefined && {
+        policies: [
+          { of: 'conflicting', policy: undefined, view: view.name, condition },
+          ...replaceVars(modify.policies ?? [], moved),
+        ],
+      }),
     checks: [
       ...replaceVars(modify.checks ?? [], moved),
       ...(checked && condition !== undefined && command !== 'delete' ? [{ view: view.name, condition }] : []),

@@ -10,7 +10,7 @@ import { compileRowCondition } from './row-condition.ts'
 
 export type PolicyQuestion = PolicyCheck['of']
 
-/** Throws 42501. */
+/** Throws 42501, or 55000 for a view. */
 export type AskPolicies = (of: PolicyQuestion, row: Row, holder: Oid) => void
 
 /** Undefined when no policy holds. */
@@ -20,19 +20,20 @@ export function compilePolicies(
   env: CompileEnv,
 ): { bind(x: Execution): AskPolicies } | undefined {
   if (checks.length === 0) return undefined
-  const compiled = checks.map((check) => ({ ...check, holds: compileRowCondition(check.condition, table, env) }))
+  const compiled = checks.map((check) => ({ check, holds: compileRowCondition(check.condition, table, env) }))
   return {
     bind(x) {
-      const bound = compiled.map(({ of, policy, holds }) => ({ of, policy, holds: holds.bind(x) }))
+      const bound = compiled.map(({ check, holds }) => ({ check, holds: holds.bind(x) }))
       return (asked, row, holder) => {
-        for (const { of, policy, holds } of bound)
-          if (of === asked && !holds(row, holder)) throw violation(of, policy, table)
+        for (const { check, holds } of bound)
+          if (check.of === asked && !holds(row, holder)) throw violation(check, table)
       }
     },
   }
 }
 
-function violation(of: PolicyQuestion, policy: string | undefined, table: RelationRow): SqlError {
+function violation({ of, policy, view }: PolicyCheck, table: RelationRow): SqlError {
+  if (view !== undefined) return sqlError('55000', `conflicting row is not visible through view "${view}"`)
   const isNew = of === 'inserted' || of === 'updated'
   const which = policy === undefined ? '' : ` "${policy}"`
   const subject = isNew || of === 'conflicting' ? 'new row' : 'target row'
