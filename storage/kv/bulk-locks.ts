@@ -7,7 +7,7 @@ import type { Key } from '../keys/brand.ts'
 import { isRowKey, LAST_KEY } from '../keys/map.ts'
 import { STRENGTH_NUMBER } from '../mvcc/lock-modes.ts'
 import type { Bulk, LockOwner, LockTable } from '../mvcc/locks.ts'
-import { tableOf } from '../mvcc/moves.ts'
+import { tableOf } from '../mvcc/own-moves.ts'
 import type { WriteBuffer } from '../mvcc/write-buffer.ts'
 
 export class BulkLocks implements Bulk {

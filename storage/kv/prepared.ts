@@ -30,11 +30,10 @@ export interface HeldLocks {
   readonly rows: readonly (readonly [Key, LockStrength])[]
   readonly objects: readonly (readonly [LockTarget, TableLockMode])[]
 }
-interface Head extends HeldLocks {
+/** The moves are for those who wait for its rows (../mvcc/moves.ts). */
+interface Head extends HeldLocks, Partial<ListedMoves> {
   /** What the caller wants to know of it after a start. */
   readonly about: string
-  /** For those who wait for its rows (../mvcc/moves.ts). */
-  readonly moves?: ListedMoves | undefined
 }
 
 export interface PreparedTxn extends Pick<HeldLocks, 'objects'> {
@@ -58,7 +57,7 @@ export async function writeRecord(
   record.beginStatement()
   try {
     // Either may run out of memory: nothing must fail once the record is stored.
-    for (const key of putRecord(record, txn, name, { about, ...locks, moves })) txn.remove(key)
+    for (const key of putRecord(record, txn, name, { about, ...locks, ...moves })) txn.remove(key)
     await record.commit()
   } finally {
     record.rollback()
@@ -112,12 +111,12 @@ type HoldRow = (txn: Txn, key: Key, strength: LockStrength) => boolean
 /** Before anybody else takes locks. */
 export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
   const found = new Map<string, PreparedTxn & { readonly locked: ReadonlySet<Key> }>()
-  for (const [name, { about, rows, objects, moves }] of readHeads(kv)) {
+  for (const [name, { about, rows, objects, moves, unlisted }] of readHeads(kv)) {
     const txn = kv.begin(OPTIONS)
     txn.beginStatement()
     for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
     for (const [key, strength] of rows) take(holdRow(txn, key, strength))
-    const moved = moves && movedOf(moves)
+    const moved = moves && movedOf({ moves, unlisted })
     found.set(name, { name, about, txn, moved, objects, locked: new Set(rows.map(([key]) => key)) })
   }
   eachPart(kv, (name, key, part) => {

@@ -11,8 +11,7 @@
  * are gathered in periods, each indexed by key. A period goes when no snapshot is older, or when too much has come after it.
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
-import { indexPrefixLength } from '../keys/map.ts'
-import type { Moved } from './own-moves.ts'
+import { type Moved, tableOf } from './own-moves.ts'
 
 /** A period ends with so many moves. */
 const PERIOD_MOVES = 4096
@@ -77,9 +76,6 @@ const largeCommit = (at: Timestamp, { places, replaced }: Moved): Period => ({
   },
 })
 
-/** The prefix of the table's rows. */
-export const tableOf = (row: Key): Key => row.slice(0, indexPrefixLength(row)) as Key
-
 /** When something last happened to each table. */
 class TableTimes {
   readonly #times = new Map<Key, Timestamp>()
@@ -114,6 +110,7 @@ export class Moves {
   #size = 0
 
   add(at: Timestamp, moved: Moved): void {
+    for (const table of moved.unlisted ?? []) this.forgotten.note(table, at)
     let period = this.#periods.at(-1)
     if (moved.replaced !== undefined || moved.places.size >= PERIOD_MOVES) {
       this.#periods.push((period = largeCommit(at, moved)))

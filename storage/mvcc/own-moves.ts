@@ -1,5 +1,7 @@
 /** What one transaction has done to the keys of rows (moves.ts), in a journal that savepoints can take back. */
+
 import type { Key } from '../keys/brand.ts'
+import { indexPrefixLength } from '../keys/map.ts'
 import { WriteBuffer } from './write-buffer.ts'
 
 /** Where a row is that went to another partition: nobody follows it there. */
@@ -11,24 +13,36 @@ export interface Moved {
   readonly places: ReadonlyMap<Key, Key | undefined>
   /** More rows that are gone, whatever `places` says. */
   readonly replaced: WriteBuffer | undefined
+  /** Tables with more such rows, which are not known any more. */
+  readonly unlisted?: readonly Key[] | undefined
 }
 
 /** The same as plain data: a row's key before, and after unless it is gone. */
-export type ListedMoves = readonly (readonly [from: Key, to?: Key])[]
-
-/** Of so many rows at most. */
-export function listMoves({ places, replaced }: Moved, most: number): ListedMoves {
-  const listed: ListedMoves[number][] = []
-  for (const [from, to] of places)
-    if (listed.length < most && replaced?.has(from) !== true) listed.push(to === undefined ? [from] : [from, to])
-  for (const { entries } of replaced?.leaves() ?? [])
-    for (const entry of entries.subarray(0, most - listed.length)) listed.push([replaced!.keyOf(entry)])
-  return listed
+export interface ListedMoves {
+  readonly moves: readonly (readonly [from: Key, to?: Key])[]
+  readonly unlisted?: Moved['unlisted']
 }
 
-export const movedOf = (listed: ListedMoves): Moved => ({
-  places: new Map(listed.map(([from, to]) => [from, to])),
+/** The prefix of the table's rows. */
+export const tableOf = (row: Key): Key => row.slice(0, indexPrefixLength(row)) as Key
+
+/** Of so many keys at most. */
+export function listMoves({ places, replaced }: Moved, most: number): ListedMoves {
+  const moves: ListedMoves['moves'][number][] = []
+  const unlisted = new Set<Key>()
+  const list = (from: Key, to?: Key): void => {
+    if (moves.length < most) moves.push(to === undefined ? [from] : [from, to])
+    else unlisted.add(tableOf(from))
+  }
+  for (const [from, to] of places) if (replaced?.has(from) !== true) list(from, to)
+  for (const { entries } of replaced?.leaves() ?? []) for (const entry of entries) list(replaced!.keyOf(entry))
+  return { moves, unlisted: [...unlisted] }
+}
+
+export const movedOf = ({ moves, unlisted }: ListedMoves): Moved => ({
+  places: new Map(moves.map(([from, to]) => [from, to])),
   replaced: undefined,
+  unlisted,
 })
 
 /** Beyond so many, replaced rows are kept outside the heap: a whole table may be deleted and loaded again. */

@@ -143,3 +143,15 @@ test('who waits for it after a start follows the rows that it has given other ke
   await client.query(`COMMIT PREPARED 'moves'`)
   expect(await waiting).toEqual([[-1]])
 })
+
+test('and is told to try again where they are too many to follow', { timeout: 300_000 }, async () => {
+  const first = await connect()
+  await first.query('CREATE TABLE crowd (id int PRIMARY KEY); INSERT INTO crowd SELECT generate_series(1, 9000)')
+  await first.query(`BEGIN; UPDATE crowd SET id = -id; PREPARE TRANSACTION 'crowd'`)
+  const client = await restart()
+  const waiting = (await connect()).query('DELETE FROM crowd').catch((error) => error)
+  await expect.poll(() => rows(client, 'SELECT FROM pg_locks WHERE NOT granted')).not.toEqual([])
+  await client.query(`COMMIT PREPARED 'crowd'`)
+  expect(await waiting).toMatchObject({ code: '40001' })
+  expect(await client.query('DELETE FROM crowd')).toMatchObject({ rowCount: 9000 })
+})
