@@ -10,7 +10,9 @@
  * is one record of two functions; which operators it serves is PostgreSQL's pg_amop, and which strategy numbers they have.
  */
 import { createHash } from 'node:crypto'
+import type { Key } from '../../../storage/keys/brand.ts'
 import { createKeyEncoder, type OrderedEncoder } from '../../../storage/keys/encode.ts'
+import { successor } from '../../../storage/keys/map.ts'
 import type { Settings } from '../../types/settings.ts'
 import type { Type } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
@@ -104,13 +106,16 @@ export function valueTerm(type: Type, value: Value): Term {
   return encodedTerm('', (to) => (value === null ? to.null() : type.encodeKey!(value, to)))
 }
 
+/** Behind all terms that begin like this one. Any byte may follow where a term is cut, ff too: it is of the hash. */
+const behind = (beginning: string): Term => successor(beginning.slice(0, TERM_BYTES_MAX) as Key)
+
 const EVERY_VALUE = { from: '', to: '\xff' }
 /** Values from a term on, up to one, or both: inclusive, and by what long ones begin with. NULL is behind them. */
 export function termsBetween(from: Term | undefined, to: Term | undefined): Search {
   return {
     kind: 'span',
     from: from?.slice(0, TERM_BYTES_MAX) ?? EVERY_VALUE.from,
-    to: to === undefined ? EVERY_VALUE.to : `${to.slice(0, TERM_BYTES_MAX)}\xff`,
+    to: to === undefined ? EVERY_VALUE.to : behind(to),
   }
 }
 
@@ -127,7 +132,7 @@ export const otherTerms = (own: Term): Search =>
 export function textsFrom(label: string, text: string): Search {
   // Without the two bytes that end it.
   const from = encodedText(label, text).slice(0, -2).slice(0, TERM_BYTES_MAX)
-  return { kind: 'span', from, to: `${from}\xff` }
+  return { kind: 'span', from, to: behind(from) }
 }
 function encodedText(label: string, text: string): string {
   encoder.start('')

@@ -1,0 +1,30 @@
+/** Values whose terms say less than the values do: an index still finds the rows that a scan finds. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { type Database, openDatabaseOver } from '../vector/database.ts'
+
+let database: Database
+beforeAll(async () => {
+  database = await openDatabaseOver()
+  await database.run('create extension ltree; create extension pg_trgm; set enable_seqscan = off')
+})
+afterAll(() => database.close())
+
+/** The rows that an index finds of those that it has packed; it has to find as many of those written later. */
+async function found(rows: string, index: string, condition: string): Promise<number> {
+  const query = `select count(*) from t where ${condition}`
+  await database.run(`drop table if exists t; create table t(v) as ${rows}; create index i on t using ${index}`)
+  expect(String(await database.rows(`explain ${query}`))).toContain('Index')
+  const packed = await database.rows(query)
+  await database.run(`truncate t; insert into t ${rows}`)
+  expect(await database.rows(query)).toEqual(packed)
+  return Number(packed)
+}
+
+test.each([
+  ['ltree', 'gist', `v <@ (repeat('abcdefghi.', 21) || 'm')::ltree`],
+  ['text', 'spgist', `v ^@ repeat('abcdefghi.', 21)`],
+  ['text', 'brin', `v <= repeat('abcdefghi.', 21) || 'z'`],
+])('long values of %s that begin alike, in a %s index', async (type, method, condition) => {
+  const rows = `select (repeat('abcdefghi.', 21) || 'm.' || i)::${type} from generate_series(1, 1000) i`
+  expect(await found(rows, `${method} (v)`, condition)).toBe(1000)
+})
