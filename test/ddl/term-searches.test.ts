@@ -28,3 +28,15 @@ test.each([
   const rows = `select (repeat('abcdefghi.', 21) || 'm.' || i)::${type} from generate_series(1, 1000) i`
   expect(await found(rows, `${method} (v)`, condition)).toBe(1000)
 })
+
+test.each([
+  ['und', 'ΟΔΟΣ', 'οδος'],
+  ['und', 'οδος', '%ΔΟΣ'],
+  ['und', 'İzmir', 'i\u0307zmir'],
+  ['und', 'i\u0307zmir', 'İzmir'],
+  ['tr', 'ISPARTA', 'ısparta'],
+  ['tr', 'Diyarbakır', '%BAKIR'],
+])('under the locale %s of ICU, %s is ILIKE %s', async (locale, text, pattern) => {
+  await database.run(`create collation if not exists ${locale} (provider = icu, locale = '${locale}')`)
+  expect(await found(`select '${text}' collate ${locale}`, 'gin (v gin_trgm_ops)', `v ilike '${pattern}'`)).toBe(1)
+})

@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
-import { hasByteEquality, hasKeyOrder } from '../../catalog/types/collations.ts'
+import { collatorOf, hasByteEquality, hasKeyOrder } from '../../catalog/types/collations.ts'
 import { classEquality } from '../../catalog/types/operator-classes.ts'
 import { OID } from '../../types/oids.ts'
 import { CUBES } from './cubes.ts'
@@ -17,7 +17,7 @@ import { PAIRS } from './pairs.ts'
 import { ARRAYS_OF_PATHS, PATHS } from './paths.ts'
 import { FLOAT_RANGES, RANGES } from './ranges.ts'
 import type { TermClass } from './terms.ts'
-import { LOOSE_TRIGRAMS, TRIGRAMS } from './trigrams.ts'
+import { collatedTrigrams, LOOSE_TRIGRAMS, TRIGRAMS } from './trigrams.ts'
 
 type ClassMaker = (key: IndexKey, catalog: Catalog, queryType: Oid) => TermClass
 
@@ -43,8 +43,11 @@ const ranges: ClassMaker = (key, catalog) => {
   return subtype === OID.float4 || subtype === OID.float8 ? FLOAT_RANGES : RANGES
 }
 const integers: ClassMaker = (_, catalog) => integersClass(catalog.type(OID.int4))
-const trigrams = ({ collation }: IndexKey, catalog: Catalog): TermClass =>
-  hasByteEquality(catalog, collation) ? TRIGRAMS : LOOSE_TRIGRAMS
+const trigrams = ({ collation }: IndexKey, catalog: Catalog): TermClass => {
+  if (!hasByteEquality(catalog, collation)) return LOOSE_TRIGRAMS
+  const collator = collatorOf(catalog, collation || undefined)
+  return collator === undefined ? TRIGRAMS : collatedTrigrams(collator)
+}
 const always =
   (made: TermClass): ClassMaker =>
   () =>

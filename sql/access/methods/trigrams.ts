@@ -7,6 +7,7 @@
  */
 import { type Trigram, trigramsInOrder, trigramsOf, trigramsOfPattern, WILD } from '../../types/extension/trigram.ts'
 import type { Settings } from '../../types/settings.ts'
+import type { Collator } from '../../types/text/collator.ts'
 import { lowerPoint, upperPoint } from '../../types/text/regex-characters.ts'
 import { type Expression, parseRegex } from '../../types/text/regex-syntax.ts'
 import { ADVANCED } from '../../types/text/regex-tokens.ts'
@@ -47,7 +48,21 @@ export const TRIGRAMS: TermClass = {
   },
 }
 
+const ILIKE = 4
 const EQUALS = 11
+
+/** ICU makes Σ small by its neighbours (ς), and İ into two characters. Trigrams have one small letter for each capital. */
+const CASED_IN_CONTEXT = /[\u03a3\u03c2\u0130]|.?\u0307\p{M}*/gu
+
+/** ILIKE goes by the collation's small letters: where those may be others than the trigrams', the pattern tells nothing. */
+export const collatedTrigrams = ({ lower }: Collator): TermClass => ({
+  ...TRIGRAMS,
+  search(strategy, query, settings) {
+    if (strategy !== ILIKE) return TRIGRAMS.search(strategy, query, settings)
+    const pattern = likeText(query as string).replace(CASED_IN_CONTEXT, WILD)
+    return every(trigramsOfPattern(lower('I') === 'ı' ? pattern.replace(/[I\u0131]/g, WILD) : pattern))
+  },
+})
 
 /** Under a nondeterministic collation equal texts need not share a trigram. */
 export const LOOSE_TRIGRAMS: TermClass = {
