@@ -40,3 +40,10 @@ test.each([
   await database.run(`create collation if not exists ${locale} (provider = icu, locale = '${locale}')`)
   expect(await found(`select '${text}' collate ${locale}`, 'gin (v gin_trgm_ops)', `v ilike '${pattern}'`)).toBe(1)
 })
+
+test('arrays of rows with a field under a nondeterministic collation', async () => {
+  await database.run(`create collation loose (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+    create type tag as (name text collate loose)`)
+  for (const operator of ['&&', '@>', '<@', '='])
+    expect(await found(`values ('{(a)}'::tag[]), ('{(A)}'), ('{(b)}')`, 'gin (v)', `v ${operator} '{(a)}'`)).toBe(2)
+})

@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog, IndexKey } from '../../catalog/catalog.ts'
-import { collatorOf, hasByteEquality, hasKeyOrder } from '../../catalog/types/collations.ts'
+import { collatorOf, hasByteEquality, hasKeyOrder, hasLooseFields } from '../../catalog/types/collations.ts'
 import { classEquality } from '../../catalog/types/operator-classes.ts'
 import { OID } from '../../types/oids.ts'
 import { CUBES } from './cubes.ts'
@@ -16,7 +16,7 @@ import { boundOf, COMPARISONS, EQUALITY, type Meaning, orderedClass, TEXT_COMPAR
 import { PAIRS } from './pairs.ts'
 import { ARRAYS_OF_PATHS, PATHS } from './paths.ts'
 import { FLOAT_RANGES, RANGES } from './ranges.ts'
-import type { TermClass } from './terms.ts'
+import { ALL, type TermClass } from './terms.ts'
 import { collatedTrigrams, LOOSE_TRIGRAMS, TRIGRAMS } from './trigrams.ts'
 
 type ClassMaker = (key: IndexKey, catalog: Catalog, queryType: Oid) => TermClass
@@ -42,6 +42,11 @@ const ranges: ClassMaker = (key, catalog) => {
   const subtype = catalog.baseType(catalog.typeRow(rangeType)!.range!.subtype)
   return subtype === OID.float4 || subtype === OID.float8 ? FLOAT_RANGES : RANGES
 }
+const arrays: ClassMaker = ({ type }, catalog) => {
+  const made = arrayClass(catalog.type(catalog.typeRow(catalog.baseType(type))!.element))
+  // Rows that are equal by their fields' collations need not share a term.
+  return hasLooseFields(catalog, type) ? { ...made, search: () => ALL } : made
+}
 const integers: ClassMaker = (_, catalog) => integersClass(catalog.type(OID.int4))
 const trigrams = ({ collation }: IndexKey, catalog: Catalog): TermClass => {
   if (!hasByteEquality(catalog, collation)) return LOOSE_TRIGRAMS
@@ -56,7 +61,7 @@ const always =
 /** By the names of operator classes; the first that fits. */
 const CLASSES: Readonly<Record<string, readonly (readonly [RegExp, ClassMaker])[]>> = {
   gin: [
-    [/^array_ops$/, (key, catalog) => arrayClass(catalog.type(catalog.typeRow(catalog.baseType(key.type))!.element))],
+    [/^array_ops$/, arrays],
     [/^tsvector_ops$/, always(TSVECTOR)],
     [/^jsonb_ops$/, always(JSONB)],
     [/^jsonb_path_ops$/, always(JSONB_PATH)],
