@@ -5,6 +5,7 @@
  */
 import { mapMany, passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
+import { checkHeap } from '../heap.ts'
 import type { ArrayValue, Jsonb, JsonNode } from '../value.ts'
 import { isArray, isObject, isScalar, type JsonArray, type JsonObject, jsonb, makeObject } from './node.ts'
 import { pathIndex } from './span.ts'
@@ -44,10 +45,22 @@ function built(change: Change, level: number): JsonNode {
   const inner = built(change, level + 1)
   const index = pathIndex(step)
   if (index === undefined) return new Map([[step, inner]])
-  return [...nulls(index), inner]
+  return reaching([], index, inner)
 }
 
-const nulls = (count: number): null[] => new Array<null>(Math.max(0, count)).fill(null)
+/** V8 fills a longer array as a dictionary, without a pause, until memory runs out. */
+const GAP_MAX = 2 ** 25
+const UNCHECKED_GAP_MAX = 2 ** 16
+/** A place in the gap, and one in its copy. */
+const NULL_BYTES = 16
+
+/** The array with an item at an index beyond its end, and nulls in between. Throws 54000, 53200. */
+function reaching(array: JsonArray, index: number, item: JsonNode): JsonArray {
+  const gap = Math.max(0, index - array.length)
+  if (gap > GAP_MAX) throw sqlError('54000', `number of jsonb array elements exceeds the maximum allowed (${GAP_MAX})`)
+  if (gap > UNCHECKED_GAP_MAX) checkHeap(gap * NULL_BYTES)
+  return array.concat(new Array<null>(gap).fill(null), [item])
+}
 
 function changedObject(object: JsonObject, change: Change, level: number, step: string): JsonNode {
   const last = level === change.path.length - 1
@@ -92,10 +105,10 @@ function changedArray(array: JsonArray, change: Change, level: number, step: str
   if (last) {
     if (!creates(change)) return array
     if (index < 0) return [change.value, ...array]
-    return [...array, ...(change.building ? nulls(index - array.length) : []), change.value]
+    return change.building ? reaching(array, index, change.value) : [...array, change.value]
   }
   if (!change.building) return array
-  return [...array, ...nulls(index - array.length), built(change, level + 1)]
+  return reaching(array, index, built(change, level + 1))
 }
 
 const pathSteps = (path: ArrayValue): readonly (string | null)[] => {
