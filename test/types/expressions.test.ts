@@ -14,3 +14,12 @@ test('a jsonb subscript far beyond the end is refused', async () => {
     expect(await db.ask(`update documents set j${path} = 'true'`)).toContain('54000')
   expect(await db.ask(`update documents set j['list'][1][1] = '[1]' returning j`)).toContain('[null, [null, [1]]]')
 })
+
+test('each assignment to a domain over an array obeys its modifier', async () => {
+  await db.ask(`
+    create domain codes varchar(3)[]; create domain prices numeric(4,1)[];
+    create table offers (c codes, p prices); insert into offers default values`)
+  expect(await db.ask(`update offers set c[1] = 'a', c[2] = 'too long'`)).toContain('22001')
+  expect(await db.ask(`insert into offers (c[1], c[2]) values ('a', 'too long')`)).toContain('22001')
+  expect(await db.ask(`update offers set p[1] = 1.26, p[2:2] = '{2.26}' returning p`)).toContain('{1.3,2.3}')
+})

@@ -92,7 +92,8 @@ export function bindSubscript(
     containerType: base,
     assign,
     type,
-    typmod: container.typmod,
+    // The part for a domain's array has not been brought to its length: the whole still has to be.
+    typmod: assign === undefined || assign.typmod === container.typmod ? container.typmod : -1,
   }
 }
 
