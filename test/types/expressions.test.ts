@@ -23,3 +23,8 @@ test('each assignment to a domain over an array obeys its modifier', async () =>
   expect(await db.ask(`insert into offers (c[1], c[2]) values ('a', 'too long')`)).toContain('22001')
   expect(await db.ask(`update offers set p[1] = 1.26, p[2:2] = '{2.26}' returning p`)).toContain('{1.3,2.3}')
 })
+
+test('a function that is named like a type goes before a cast that calls one', async () => {
+  await db.ask(`create domain cents int; create function cents(numeric) returns cents return $1 * 100`)
+  expect(await db.ask(`select array[cents(5::bigint), cents(5), cents('5')]`)).toContain('{500,5,5}')
+})

@@ -100,7 +100,7 @@ export function bindCall(b: BindContext, scope: Scope, node: FuncCall, bound?: r
 
   // A type's name as a function is a cast, unless a function takes just this type (func_get_detail).
   if (plain && args.length === 1 && (match.kind !== 'found' || !isExact(b, match.row.oid, types))) {
-    const cast = castCall(b, schema, name, args[0]!)
+    const cast = castCall(b, schema, name, args[0]!, match.kind === 'found')
     if (cast !== undefined) return cast
   }
   if (match.kind !== 'found') {
@@ -219,13 +219,22 @@ function bindArguments(b: BindContext, scope: Scope, nodes: readonly Node[]): Ex
 const isExact = (b: BindContext, fn: Oid, types: readonly Oid[]): boolean =>
   b.catalog.function(fn)!.argTypes.every((type, i) => type === types[i])
 
-/** The cast that `name(arg)` means when the name is a type's; undefined when there is no such type or conversion. */
-function castCall(b: BindContext, schema: string | undefined, name: string, arg: Expression): Expression | undefined {
+/**
+ * The cast that `name(arg)` means when the name is a type's; undefined when there is no such type or conversion.
+ * `hasFunction`: a function of that name takes the argument too, and goes before a cast that calls one.
+ */
+function castCall(
+  b: BindContext,
+  schema: string | undefined,
+  name: string,
+  arg: Expression,
+  hasFunction = false,
+): Expression | undefined {
   const type = typeForCall(b, schema, name)
   if (type === undefined || type.kind === 'c') return undefined
   if (arg.type !== OID.unknown) {
     const way = findPathway(b, type.oid, arg.type, 'explicit').kind
-    if (way === 'none' || way === 'array') return undefined
+    if (way === 'none' || way === 'array' || (way === 'function' && hasFunction)) return undefined
     const composite = arg.type === OID.record || b.catalog.typeRow(arg.type)?.kind === 'c'
     if (way === 'io' && composite && type.category === 'S') return undefined
   }
