@@ -28,3 +28,18 @@ test('a function that is named like a type goes before a cast that calls one', a
   await db.ask(`create domain cents int; create function cents(numeric) returns cents return $1 * 100`)
   expect(await db.ask(`select array[cents(5::bigint), cents(5), cents('5')]`)).toContain('{500,5,5}')
 })
+
+test('rows are ordered with the equality of their operator, whatever the path', async () => {
+  await db.ask('create schema apart; create extension citext schema apart')
+  const row = (a: string, b: string) => `('${a}'::apart.citext, '${b}'::apart.citext)`
+  const less = `${row('A', 'a')} operator(apart.<) ${row('a', 'b')}`
+  const atMost = `${row('A', 'b')} operator(apart.<=) ${row('a', 'a')}`
+  expect(await db.ask(`select array[${less}, ${atMost}]`)).toContain('{t,f}')
+})
+
+test('ANY brings elements to the common type of an anycompatible operator', async () => {
+  await db.ask(`
+    create function same(anycompatible, anycompatible) returns bool language plpgsql as 'begin return $1 = $2; end';
+    create operator === (function = same, leftarg = anycompatible, rightarg = anycompatible)`)
+  expect(await db.ask(`select array[1.1::float8 === any(array[1.1]), 1 === any('{1}')]`)).toContain('{t,t}')
+})

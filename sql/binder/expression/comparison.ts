@@ -133,8 +133,19 @@ export function rowOrder(b: BindContext, op: OperatorName, calls: readonly Call[
   return order
 }
 
-const equalityBeside = (b: BindContext, { args }: Call) =>
-  findBinaryOperator(b, { schema: undefined, name: '=' }, args[0]!.type, args[1]!.type)
+/** The `=` that goes with an order. Its schema need not be on the path, where that of text would stand in for citext's. */
+function equalityBeside(b: BindContext, { args, operator }: Call) {
+  const { namespace, left, right } = b.catalog.operator(operator!)!
+  return (
+    b.catalog
+      .operatorsByName('=')
+      .find((row) => row.namespace === namespace && row.left === left && row.right === right) ??
+    findBinaryOperator(b, { schema: undefined, name: '=' }, args[0]!.type, args[1]!.type)
+  )
+}
+
+/** Pseudo-types whose arguments are brought to a common type. */
+const CONVERTING = new Set<Oid>([OID.anycompatible, OID.anycompatiblenonarray])
 
 export function bindAnyArray(
   b: BindContext,
@@ -156,12 +167,8 @@ export function bindAnyArray(
   const call = operatorCall(b, row, [left, probe], location)
   if (call.kind !== 'call' || call.type !== OID.bool)
     throw errorAt(b, '42809', 'op ANY/ALL (array) requires operator to yield boolean', location)
-  const wanted =
-    row.right === OID.any || b.catalog.typeRow(row.right)?.kind === 'p'
-      ? element === OID.unknown
-        ? left.type
-        : element
-      : row.right
+  const takesAsItIs = b.catalog.typeRow(row.right)?.kind === 'p' && !CONVERTING.has(row.right)
+  const wanted = takesAsItIs ? (element === OID.unknown ? left.type : element) : call.args[1]!.type
   const array = arrayTypeOf(b, wanted)
   const converted = coerceType(b, right, array === 0 ? right.type : array, -1, 'implicit', 'implicit', location)
   return {
