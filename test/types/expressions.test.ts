@@ -43,3 +43,8 @@ test('ANY brings elements to the common type of an anycompatible operator', asyn
     create operator === (function = same, leftarg = anycompatible, rightarg = anycompatible)`)
   expect(await db.ask(`select array[1.1::float8 === any(array[1.1]), 1 === any('{1}')]`)).toContain('{t,t}')
 })
+
+test('times whose zones differ by a second are distinct', async () => {
+  const times = `unnest('{23:00+01,23:00+01:00:01}'::timetz[])`
+  expect(await db.ask(`select array[count(distinct t)] from ${times} t`)).toContain('{2}')
+})

@@ -295,8 +295,8 @@ export const timetzType: Type = {
   compare: (a, b) => compareTimeTz(a as TimeTz, b as TimeTz),
   hashKey: (value) => {
     const { micros, zoneSecondsWest } = value as TimeTz
-    // A time is below 2^37 and a zone fits 17 bits: apart, they fill one integer of 54.
-    return micros * 131072 + (zoneSecondsWest + ZONE_SECONDS_MAX)
+    // Together they have more bits than a number holds.
+    return `${micros} ${zoneSecondsWest}`
   },
   storage: {
     kind: 'bytes',
