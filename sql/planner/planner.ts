@@ -20,6 +20,7 @@ import type { Peek, Tester } from './estimate.ts'
 import { Level, type Shared, type TableSizes } from './level.ts'
 import { planModify } from './modify.ts'
 import { passSlots } from './outer.ts'
+import { withRowsOnce } from './rows-once.ts'
 import { planSelect } from './select/select.ts'
 import { withCtesInlined } from './subqueries/inline-ctes.ts'
 
@@ -61,7 +62,7 @@ export function plan(query: Query, catalog: Catalog, options: PlannerOptions): P
   }
   const level = new Level(undefined, shared, planQuery)
   level.rowsWanted = options.rowsWanted
-  const root = planQuery(level, query)
+  const root = planQuery(level, withRowsOnce(catalog, query))
   return {
     plan: root,
     outerSlots: shared.outerSlots,

@@ -14,6 +14,7 @@ import type { RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { functionCall } from '../../plan/calls.ts'
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Display, Expression } from '../../plan/expression.ts'
+import { unlessNull } from '../../plan/unless-null.ts'
 import { passNode } from '../../types/deadline.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
@@ -282,16 +283,13 @@ function asParentRow(b: BindContext, arg: Expression, parent: RelationRow): Expr
   const fields = live(parent).map(
     ({ name, type, typmod }) => ({ kind: 'field', arg, index: own.indexOf(name), name, type, typmod }) as const,
   )
-  const typed = { type: parent.rowType, typmod: -1 }
-  const when: Expression = { kind: 'is-null', arg, negated: false, argIsRow: false, type: OID.bool, typmod: -1 }
-  const otherwise: Expression = { kind: 'row', fields, names: fields.map(({ name }) => name), ...typed }
-  return {
-    kind: 'case',
-    arg: undefined,
-    whens: [{ when, then: { kind: 'const', value: null, ...typed } }],
-    otherwise,
-    ...typed,
-  }
+  return unlessNull(arg, {
+    kind: 'row',
+    fields,
+    names: fields.map(({ name }) => name),
+    type: parent.rowType,
+    typmod: -1,
+  })
 }
 
 const isDomain = (b: BindContext, type: Oid): boolean => type >= 10000 && b.catalog.typeRow(type)?.kind === 'd'

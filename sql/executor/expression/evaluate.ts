@@ -10,6 +10,7 @@ import { collationOf, collationPart, fieldCollations, hasDomainCollation, standi
 import type { Expression } from '../../plan/expression.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan, PlanNode } from '../../plan/plan.ts'
+import { withOperandOnce } from '../../plan/unless-null.ts'
 import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
 import { isOrderToStop, passNode } from '../../types/deadline.ts'
 import { SqlError, sqlError } from '../../types/error.ts'
@@ -284,6 +285,8 @@ export function constantFold(
   notes?: FoldNotes,
   parameters?: readonly (Value | undefined)[],
 ): Expression {
+  const isVolatile = (operand: Expression): boolean =>
+    some(operand, (node) => node.kind === 'call' && catalog.function(node.function)?.volatility === 'v')
   const fold = (node: Expression): Expression => {
     // A constant's collation would count as a stated one.
     if (node.kind === 'param' && node.collation === undefined && node.type !== OID.record) {
@@ -299,7 +302,8 @@ export function constantFold(
       const isNull = parameters![node.arg.index - 1] === null
       return { kind: 'const', value: isNull !== node.negated, type: OID.bool, typmod: -1 }
     }
-    const whole = mapChildren(node, fold)
+    // Defaults and PL/pgSQL's expressions come here without having been part of a query.
+    const whole = mapChildren(node.kind === 'case' ? withOperandOnce(node, isVolatile) : node, fold)
     const simple = simplify(whole, catalog)
     const folded = simple === whole || catalog.typeRow(node.type)?.collation === 0 ? simple : standingFor(whole, simple)
     const value = isFoldable(folded, catalog) ? constantValue(folded, catalog, context) : undefined

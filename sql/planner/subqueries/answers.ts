@@ -18,6 +18,7 @@ import type { Level, OuterParam } from '../level.ts'
 import { passSlots } from '../outer.ts'
 import type { Path } from '../path.ts'
 import { isRepeatable } from '../repeatable.ts'
+import { byFields } from '../rows-once.ts'
 import { readsOutside } from './pull-up.ts'
 
 export const withAnswers = (level: Level, query: Query): Query => ({
@@ -46,7 +47,7 @@ function inCondition(level: Level, e: Expression): Expression {
   if (!some(e, ({ kind }) => kind === 'subquery') || !level.shared.applies('subquery-as-bound')) return e
   if (e.kind === 'and') return mapChildren(e, (part) => inCondition(level, part))
   const marked = (node: Expression): Expression =>
-    node.kind === 'subquery' && hasOneAnswer(level, node) ? level.markOf(node) : mapChildren(node, marked)
+    node.kind === 'subquery' && hasOneAnswer(level, node) ? level.markOf(node) : byFields(mapChildren(node, marked))
   return relationsIn(e).size === 0 ? e : marked(e)
 }
 
