@@ -48,3 +48,29 @@ test('times whose zones differ by a second are distinct', async () => {
   const times = `unnest('{23:00+01,23:00+01:00:01}'::timetz[])`
   expect(await db.ask(`select array[count(distinct t)] from ${times} t`)).toContain('{2}')
 })
+
+test('BETWEEN takes a cast row as a value, and IN by its fields', async () => {
+  await db.ask('create type pair as (x int, y int)')
+  const row = 'row(1, null)::pair'
+  const tests = `${row} between ${row} and ${row}, ${row} in (${row}), ${row} in (${row}, ${row})`
+  expect(await db.ask(`select array[${tests}]`)).toContain('{t,NULL,t}')
+})
+
+test("a join's row is a value to BETWEEN and IN, also in a restored view", async () => {
+  await db.ask(`
+    create view joined as select array[j between (1, 1) and (2, 2), (1, null::int) in (j)]
+    from ((select 1 x) l cross join (select null::int y) r) j`)
+  const restore = `do $$ begin execute 'create or replace view joined as ' || pg_get_viewdef('joined'); end $$`
+  expect(await db.ask('table joined')).toContain('{t,t}')
+  expect(await db.ask(`${restore}; ${restore}; table joined`)).toContain('{t,t}')
+})
+
+test("|| and the quoting functions use a type's own cast to text", async () => {
+  await db.ask(`
+    create type mood as enum ('a'); create function shown(mood) returns text return 'cast';
+    create cast (mood as text) with function shown(mood)`)
+  const answer = await db.ask(`
+    select array['z' || v, v || 'z', quote_literal(v), quote_nullable(v)] from unnest('{a,null}'::mood[]) v`)
+  expect(answer).toContain(`{zcast,castz,'cast','cast'}`)
+  expect(answer).toContain(`{NULL,NULL,NULL,'cast'}`)
+})

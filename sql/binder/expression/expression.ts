@@ -44,15 +44,7 @@ import {
   untypedBeside,
 } from './coerce.ts'
 import { bindColumn } from './column.ts'
-import {
-  bindAnyArray,
-  bindDistinct,
-  bindRowComparison,
-  compareRows,
-  isNullConstant,
-  negate,
-  nullTest,
-} from './comparison.ts'
+import { bindAnyArray, bindDistinct, bindRowComparison, isNullConstant, negate, nullTest } from './comparison.ts'
 import { BOOL, bindConstant, bindParameter, text } from './constant.ts'
 import { bindBinary, bindPrefix, type OperatorName } from './resolve.ts'
 import { bindWithStars } from './star.ts'
@@ -439,9 +431,11 @@ function bindIn(b: BindContext, scope: Scope, node: A_Expr, op: OperatorName): E
   const notIn = op.name === '<>'
   const items = node.rexpr !== undefined && 'List' in node.rexpr ? (node.rexpr.List.items ?? []) : []
   const left = bindExpression(b, scope, node.lexpr!)
-  const rows = isRow(node.lexpr)
   const bound = items.map((item) => bindExpression(b, scope, item))
-  const isPlain = bound.map((e, i) => !rows && bound.length > 1 && !isRow(items[i]) && !containsVar(e))
+  // A bare row leaves a list no common type, which only literals cannot do without.
+  const mayBeArray = !isRow(node.lexpr) && bound.length > 1
+  const hasLiteral = bound.some(({ type }) => type === OID.unknown)
+  const isPlain = bound.map((e, i) => mayBeArray && !(hasLiteral && isRow(items[i])) && !containsVar(e))
   const plain = bound.filter((_, i) => isPlain[i]).map((e) => untypedBeside(b, e, left.type))
   const rest = plain.length > 1 ? bound.filter((_, i) => !isPlain[i]) : bound
   const tests: Expression[] = []
@@ -464,13 +458,23 @@ function bindIn(b: BindContext, scope: Scope, node: A_Expr, op: OperatorName): E
   }
   for (const e of rest) {
     tests.push(
-      rows && e.kind === 'row' && left.kind === 'row'
-        ? compareRows(b, op, left.fields, e.fields, node.location)
+      (isRowConstructor(left) && isRowConstructor(e)) || (isRow(node.lexpr) && areUnlikeRows(left, e))
+        ? bindRowComparison(b, op, left, e, node.location)
         : coerceToBoolean(b, bindBinary(b, op, left, e, node.location), 'IN', node.location),
     )
   }
   return tests.length === 1 ? tests[0]! : { kind: notIn ? 'and' : 'or', args: tests, ...BOOL }
 }
+
+/** ROW(…), also under a cast. A join's whole row is bound alike, but is a value, whose NULL fields are equal. */
+const isRowConstructor = (e: Expression): boolean =>
+  e.kind === 'row' && (e.type !== OID.record || e.names === undefined)
+
+/** As values they could not be compared at all. */
+const areUnlikeRows = (x: Expression, y: Expression): boolean =>
+  x.kind === 'row' &&
+  y.kind === 'row' &&
+  x.fields.some(({ type }, i) => type === OID.unknown || type !== y.fields[i]?.type)
 
 const containsVar = (e: Expression): boolean => readsOwnColumns(e, 0)
 
@@ -491,8 +495,8 @@ function bindBetween(b: BindContext, scope: Scope, node: A_Expr): Expression {
   const compare = (name: string, right: Node): Expression => {
     const left = bindExpression(b, scope, node.lexpr!)
     const bound = bindExpression(b, scope, right)
-    if (left.kind === 'row' && bound.kind === 'row')
-      return compareRows(b, { schema: undefined, name }, left.fields, bound.fields, node.location)
+    if ((isRow(node.lexpr) && isRow(right)) || areUnlikeRows(left, bound))
+      return bindRowComparison(b, { schema: undefined, name }, left, bound, node.location)
     return bindBinary(b, { schema: undefined, name }, left, bound, node.location)
   }
   const and = (x: Expression, y: Expression): Expression => ({ kind: 'and', args: [x, y], ...BOOL })

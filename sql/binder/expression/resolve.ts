@@ -21,6 +21,7 @@ import {
 } from '../context.ts'
 import { canCoerce, coerceType, isPolymorphic, resolvePolymorphic, untyped, untypedBeside } from './coerce.ts'
 import { text } from './constant.ts'
+import { withTextCasts } from './text-casts.ts'
 
 interface Candidate {
   readonly args: readonly Oid[]
@@ -216,7 +217,7 @@ export function operatorCall(
   return {
     kind: 'call',
     function: row.function,
-    args: converted,
+    args: withTextCasts(b, fn, converted),
     display: 'operator',
     operator: row.oid,
     variadic: false,
@@ -235,7 +236,7 @@ export function bindBinary(
 ): Expression {
   const callWith = (l: Expression, r: Expression): Expression | undefined => {
     const row = findBinaryOperator(b, op, l.type, r.type, location)
-    return row && operatorCall(b, row, [l, r], location)
+    return row && operatorCall(b, row, [asValueBeside(l, r), r], location)
   }
   const call =
     callWith(untypedBeside(b, left, right.type), untypedBeside(b, right, left.type)) ??
@@ -243,6 +244,14 @@ export function bindBinary(
     callWith(untyped(left), untyped(right))
   if (call === undefined) throw operatorMissing(b, op, left.type, right.type, location)
   return call
+}
+
+/** Printed without a cast, `ROW(…) = (SELECT …)` would compare with the query's columns. A join's row is printed as such a query. */
+function asValueBeside(left: Expression, right: Expression): Expression {
+  if (left.kind !== 'row' || left.type !== OID.record || left.names !== undefined) return left
+  const isQuery =
+    right.kind === 'subquery' || (right.kind === 'row' && right.type === OID.record && right.names !== undefined)
+  return isQuery ? { kind: 'relabel', arg: left, display: 'cast', type: OID.record, typmod: -1 } : left
 }
 
 export function bindPrefix(b: BindContext, op: OperatorName, right: Expression, location?: number): Expression {
@@ -455,7 +464,7 @@ export function functionArguments(
   const complete = all.map((arg, i) =>
     agree || given[i] ? coerceType(b, arg, types[i]!, -1, 'implicit', 'implicit') : arg,
   )
-  if (!candidate.spread) return { args: complete, type: result }
+  if (!candidate.spread) return { args: withTextCasts(b, row, complete), type: result }
   const fixed = row.argTypes.length - 1
   const element = types[fixed]!
   const rest = complete.slice(fixed)
