@@ -58,6 +58,7 @@ export class PreparedTransactions {
     this.#copy = isReplica ? kv : undefined
     for (const { name, about, txn, objects } of isReplica ? [] : kv.prepared()) {
       const prepared = { ...(JSON.parse(about) as About), txn, isEnding: false }
+      if (prepared.id !== undefined) txn.resumeNumber(prepared.id)
       this.#byName.set(shownName(name), prepared)
       for (const [target, mode] of objects) {
         const locked = lockedRelation(target)
@@ -73,7 +74,8 @@ export class PreparedTransactions {
 
   /** Of pg_prepared_xact(). */
   *rows(): Iterable<readonly Value[]> {
-    for (const [name, { txn, owner, database, at }] of this.#byName) yield [txn.id % 2 ** 32, name, at, owner, database]
+    for (const [name, { txn, owner, database, at }] of this.#byName)
+      yield [txn.takeNumber() % 2 ** 32, name, at, owner, database]
     for (const [name, { about }] of this.#copy?.preparedRecords() ?? []) {
       const { id = 0, owner, database, at } = JSON.parse(about) as About
       yield [id % 2 ** 32, shownName(name), at, owner, database]
@@ -86,7 +88,12 @@ export class PreparedTransactions {
       this.#check(session, name)
       this.#coming.add(name)
       try {
-        const about: About = { id: txn.id, owner: session.userOid, database: session.databaseOid, at: clockMicros() }
+        const about: About = {
+          id: txn.takeNumber(),
+          owner: session.userOid,
+          database: session.databaseOid,
+          at: clockMicros(),
+        }
         await kv.prepare(txn, storedName(name), JSON.stringify(about))
         this.#byName.set(name, { ...about, txn, isEnding: false })
         session.reportToken()

@@ -117,7 +117,7 @@ export interface Kv {
   begin(options: BeginOptions): Txn
   /** READ COMMITTED, as a statement; garbage collection must have spared the draft's snapshot. False: nothing has happened. */
   enter(txn: Txn, draft: Draft): boolean
-  /** The number of the transaction that began last. */
+  /** The last number that a transaction has taken. */
   readonly lastTxnId: number
   /** A client is told a number: it is not to come again after a start, even if nothing commits. Nobody waits for that write. */
   reserveTxnIds(): void
@@ -259,7 +259,17 @@ export type Reader = Pick<
 >
 
 export interface Txn {
+  /** Tells it from the others of this process. */
   readonly id: TxnId
+  /**
+   * What rows and clients know it by, from its first write or row lock on. Programs sort events by it, and wait for the lowest one
+   * that runs: so it is later than all that was read before, and a reader has none.
+   */
+  readonly number: TxnId | undefined
+  /** Gives it one, if it has none. */
+  takeNumber(): TxnId
+  /** For a prepared one after a start: its rows have this one. */
+  resumeNumber(number: number): void
   readonly isolation: Isolation
   /** Before its first statement; its locks stay. */
   changeIsolation(isolation: Isolation): void

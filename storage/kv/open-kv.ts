@@ -4,7 +4,7 @@
  */
 import type { BlockCounts, Engine, Found } from '../engine/engine.ts'
 import { rowTimestamp } from '../engine/page.ts'
-import { type Key, key, rangeId, type Timestamp, type TxnId } from '../keys/brand.ts'
+import { type Key, key, rangeId, type Timestamp, type TxnId, txnId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
 import { GARBAGE_MARK, VERSIONED_SPANS } from '../keys/map.ts'
@@ -74,6 +74,8 @@ const TXN_BYTES_MAX = 15 * 2 ** 28
 const BUFFERS_KEPT = 64
 /** Unversioned state that no commit took along is written after so long. */
 const STATE_DELAY_MS = 20
+
+let begunCount = 0
 
 /** The kv; transactions reach their surroundings through it. */
 export class LocalKv implements Kv {
@@ -145,16 +147,17 @@ export class LocalKv implements Kv {
 
   // ---- what transactions use
 
-  begun(txn: KvTxn): void {
+  begun(txn: KvTxn): TxnId {
     this.#active.add(txn)
+    return txnId(++begunCount)
   }
 
   ended(txn: KvTxn): void {
     this.#active.delete(txn)
   }
 
-  committed(id: TxnId, at: Timestamp): void {
-    this.#outcomes.committed(id, at, this.snapshots)
+  committed(number: TxnId | undefined, at: Timestamp): void {
+    if (number !== undefined) this.#outcomes.committed(number, at, this.snapshots)
     this.otherThreads?.committed()
   }
 
@@ -173,7 +176,7 @@ export class LocalKv implements Kv {
   }
 
   outcomeOf(id: number): TxnOutcome | undefined {
-    for (const txn of this.#active) if (txn.id === id) return 'in progress'
+    for (const txn of this.#active) if (txn.number === id) return 'in progress'
     const isCommitted = this.#outcomes.isCommitted(id)
     return isCommitted === undefined ? undefined : isCommitted ? 'committed' : 'aborted'
   }
@@ -195,7 +198,10 @@ export class LocalKv implements Kv {
 
   unseenBy(txn: Txn): ReturnType<Kv['unseenBy']> {
     invariant(txn instanceof KvTxn, 'a transaction of this store')
-    const ids = new Set([...Array.from(this.#active, ({ id }) => id), ...this.#outcomes.after(txn.snapshot)])
+    const ids = new Set([
+      ...[...this.#active].flatMap(({ number }) => number ?? []),
+      ...this.#outcomes.after(txn.snapshot),
+    ])
     const from = txn.lastTxnId + 1
     return { from, running: [...ids].filter((id) => id < from).sort((a, b) => a - b) }
   }
@@ -278,7 +284,7 @@ export class LocalKv implements Kv {
   ): Promise<boolean> | boolean {
     let session = this.#sessions.get(pid)
     if (session === undefined) {
-      session = { owner: new LockOwner(pid, 0, true), counts: new Map() }
+      session = { owner: new LockOwner(pid, true), counts: new Map() }
       this.#sessions.set(pid, session)
     }
     const { owner, counts } = session
@@ -376,9 +382,10 @@ export class LocalKv implements Kv {
       target: name === '' ? target : name,
       mode: mode as LockRow['mode'],
       granted,
-      txn: owner.id,
+      txn: owner.number ?? 0,
       isOfRow: name !== '',
-      behind: granted || name === '' ? undefined : owner.waits.flatMap((wait) => wait.table.blockersOf(wait))[0]?.id,
+      behind:
+        granted || name === '' ? undefined : owner.waits.flatMap((wait) => wait.table.blockersOf(wait))[0]?.number,
     })
     return [
       ...Array.from(objects.rows(), (entry) => row(entry, '')),

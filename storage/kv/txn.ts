@@ -103,13 +103,22 @@ export class KvTxn extends SnapshotHolder implements Txn {
     this.options = options
     this.onCommitting = options.onCommitting
     this.isolation = options.isolation
-    this.id = txnId(store.range.nextTxnId())
-    this.owner = new LockOwner(options.pid, this.id)
+    this.id = store.begun(this)
+    this.owner = new LockOwner(options.pid)
     this.#room = firstRoom(store)
     this.#kept = new KeptSnapshots(store.snapshots, this)
-    store.begun(this)
-    this.lastTxnId = this.id
+    this.lastTxnId = store.range.lastTxnId
     store.snapshots.take(this, store.range.visible)
+  }
+
+  get number(): TxnId | undefined {
+    return this.owner.number
+  }
+  takeNumber(): TxnId {
+    return (this.owner.number ??= txnId(this.#store.range.nextTxnId()))
+  }
+  resumeNumber(number: number): void {
+    this.owner.number = txnId(number)
   }
 
   get hasWrites(): boolean {
@@ -539,6 +548,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     bulk: BulkLocks | undefined,
     isVain?: () => boolean,
   ): Promise<boolean> | boolean | undefined {
+    this.takeNumber()
     this.#checkActive()
     const { lockTables: locks } = this.#store
     if (bulk?.acquire(key, mode) === true) return undefined
@@ -629,7 +639,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
   // ---- writes
 
   signAt(): number {
-    return this.id | 0
+    return this.takeNumber() | 0
   }
 
   put(key: Key, value: Uint8Array, length = value.length): void {
@@ -693,6 +703,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   #buffer(): WriteBuffer {
     this.#checkActive()
+    this.takeNumber()
     return (this.#writes ??= this.#store.takeBuffer())
   }
 
@@ -759,7 +770,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     }
     if ((writes === undefined || writes.count === 0) && !hasRemovals && !this.awaitsState) {
       const at = this.snapshot
-      store.committed(this.id, at)
+      store.committed(this.number, at)
       this.#end()
       done(undefined, at)
       return
@@ -777,7 +788,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
             return error
           }
     const spans = hasRemovals ? removals.map(({ span }) => span) : []
-    const removed = hasRemovals ? store.vacuum.recordRemovals(writes!, spans, this.id) : undefined
+    const removed = hasRemovals ? store.vacuum.recordRemovals(writes!, spans, this.takeNumber()) : undefined
     const addTo = (batch: Batch, isApart: boolean): void => {
       // Another try may have had some.
       stateWritten = Math.max(stateWritten, store.state.addTo(batch, isApart))
@@ -786,7 +797,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
       if (error !== undefined) {
         store.state.failed(stateWritten)
         if (hasPassed) store.dependencies.refused(at)
-        if (isInDoubt(error)) store.leftInDoubt(this.id)
+        if (isInDoubt(error) && this.number !== undefined) store.leftInDoubt(this.number)
       } else {
         if (stateWritten > 0) store.state.written(stateWritten)
         // It stood behind the commit that had its state, and that one was refused.
@@ -796,7 +807,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
         }
         if (removed !== undefined) store.vacuum.removalsCommitted(removed, at)
         if (this.#supersedes && writes !== undefined) store.vacuum.committed(writes, at, this.#replaced)
-        store.committed(this.id, at)
+        store.committed(this.number, at)
         if ((this.#moves ?? this.recordedMoves) !== undefined || this.#vacated !== undefined) this.#publishMoves(at)
       }
       // A prepared one has promised to commit: it keeps its writes and locks for the next try.

@@ -145,6 +145,6 @@ const isSameProcess = (a: LockOwner, b: LockOwner) => a === b || (a.pid === b.pi
 
 /** 'ShareLock on transaction 5' for a row, as PostgreSQL waits for the holder's transaction; 'ExclusiveLock on relation 16384' else. */
 export function describeWait(wait: Wait, blocker: LockOwner): string {
-  if (wait.table.number === 0) return `ShareLock on transaction ${blocker.id}`
+  if (wait.table.number === 0) return `ShareLock on transaction ${blocker.number}`
   return `${modeTitle(wait.table.modes.names[wait.mode]!)} on ${wait.target}`
 }

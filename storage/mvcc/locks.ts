@@ -12,6 +12,7 @@
  *
  * A bulk load does not fill the table: once an owner holds many rows its buffered writes stand for their locks (`Bulk`).
  */
+import type { TxnId } from '../keys/brand.ts'
 import { invariant } from '../keys/invariant.ts'
 import type { LockModes, WaitPolicy } from './lock-modes.ts'
 
@@ -21,10 +22,10 @@ export const BULK_FROM_NEW = 32
 
 /** Who takes locks: a transaction, or a session for advisory locks that outlive its transactions. */
 export class LockOwner {
+  /** Its transaction's, once that has one. */
+  number: TxnId | undefined
   /** 0 once the transaction is prepared: it belongs to no session then. */
   pid: number
-  /** The transaction's id; 0 for a session. */
-  readonly id: number
   readonly isSession: boolean
   /** Waits in progress: normally one at most. */
   readonly waits: Wait[] = []
@@ -36,9 +37,8 @@ export class LockOwner {
   seniority = 0
   readonly #holdings: (Holding | undefined)[] = []
 
-  constructor(pid: number, id: number, isSession = false) {
+  constructor(pid: number, isSession = false) {
     this.pid = pid
-    this.id = id
     this.isSession = isSession
   }
 

@@ -47,7 +47,7 @@ export class Outcomes {
     if (this.#pages.size > PAGES_MAX) {
       const oldest = Math.min(...this.#pages.keys())
       this.#pages.delete(oldest)
-      this.#first = (oldest + 1) * PAGE_BITS
+      this.#first = Math.max(this.#first, (oldest + 1) * PAGE_BITS)
     }
     return page
   }

@@ -7,7 +7,7 @@ import type { Timestamp, TxnId } from '../keys/brand.ts'
 /** Something that reads at a snapshot; lies in the list while `isListed`. */
 export class SnapshotHolder {
   snapshot = 0 as Timestamp
-  /** Transactions with greater numbers began after it was taken. */
+  /** Greater numbers were given to transactions after it was taken. */
   lastTxnId = 0
   isListed = false
   before: SnapshotHolder | undefined

@@ -32,6 +32,8 @@ import { putRetry, removeOldRetries } from './retries.ts'
 const CLOCK_AHEAD = 200 * 4096
 /** A transaction id's likewise. */
 const IDS_AHEAD = 65_536
+/** These mean something else in a row's xmin. */
+const RESERVED_IDS = 3
 /** A commit of more writes does not enter its keys in the table of recent writes. */
 const RECENT_WRITES_MAX = 4096
 /** Nor one of more than these its values. */
@@ -157,7 +159,7 @@ export class Range {
     this.#timestamps = createTimestamps(clock)
     const stored = engine.getRaw('state', this.#clockKey)
     this.#clockHigh = clockMark(engine, id)
-    this.#idsHigh = this.#nextId = stored === undefined ? 0 : stored.readDoubleLE(8)
+    this.#idsHigh = this.#nextId = stored === undefined ? RESERVED_IDS : stored.readDoubleLE(8)
     // Every timestamp given before a restart is below the mark, so this one is above all that is stored.
     this.#timestamps.observe(timestamp(this.#clockHigh))
     this.#visible = this.#timestamps.next()

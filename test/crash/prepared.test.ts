@@ -155,3 +155,14 @@ test('and is told to try again where they are too many to follow', { timeout: 30
   expect(await waiting).toMatchObject({ code: '40001' })
   expect(await client.query('DELETE FROM crowd')).toMatchObject({ rowCount: 9000 })
 })
+
+test('its number still counts as running after a start', { timeout: 300_000 }, async () => {
+  const first = await connect()
+  await first.query('BEGIN')
+  const [[number]] = (await rows(first, 'SELECT txid_current()')) as [[string]]
+  await first.query(`PREPARE TRANSACTION 'numbered'`)
+  const client = await restart()
+  const seen = `SELECT txid_status(${number}), txid_snapshot_xmin(txid_current_snapshot())`
+  expect(await rows(client, seen)).toEqual([['in progress', number]])
+  await client.query(`COMMIT PREPARED 'numbered'`)
+})

@@ -208,7 +208,7 @@ test('locks never conflict, nobody waits without a reason, and nothing is left b
   fc.assert(
     fc.property(fc.array(lockStep, { maxLength: 80 }), (steps) => {
       const table = new LockTable(ROW_MODES, 0)
-      const owners = Array.from({ length: 6 }, (_, i) => new LockOwner(i, i))
+      const owners = Array.from({ length: 6 }, (_, i) => new LockOwner(i))
       /** What each owner held at its savepoint. */
       const savepoints = new Map<LockOwner, { readonly mark: LocksMark; readonly held: string }>()
       const heldBy = (owner: LockOwner) => Array.from({ length: 3 }, (_, i) => table.heldBy(owner, `t${i}`)).join()

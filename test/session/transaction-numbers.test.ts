@@ -66,3 +66,12 @@ test('the end of a transaction can be asked for', async () => {
     'ERROR:  22023: transaction ID 99999999999 is in the future',
   )
 })
+
+test('a reader holds nothing back, and its first write comes behind what it has seen', async () => {
+  await runScript(writer, 'truncate queue;\nbegin;\ntable queue;\n')
+  await runScript(other, "insert into queue values ('cause');\n")
+  expect(await rows(reader, READY)).toEqual(['cause'])
+  await runScript(writer, "insert into queue values ('effect');\ncommit;\n")
+  const inOrder = 'select item, xmin = number::xid from queue order by number'
+  expect(await rows(reader, inOrder)).toEqual(['cause|t', 'effect|t'])
+})

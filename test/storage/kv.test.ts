@@ -98,7 +98,7 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     kv = await open(engine, { clock })
     expect(values(kv)).toEqual(['two'])
     const third = begin(kv)
-    expect(third.id).toBeGreaterThan(second.id)
+    expect(third.takeNumber()).toBeGreaterThan(second.number!)
     expect(third.snapshot).toBeGreaterThan(at)
     write(third, 3, 'three')
     expect(await third.commit()).toBeGreaterThan(third.snapshot)

@@ -26,7 +26,7 @@ async function open(engine = openMemoryEngine()) {
     const onCommitting = (mark: CommitMark): void => void marks.push(mark)
     const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 1, lockTimeoutMs: () => 0, onCommitting })
     txn.put(int32Key(rowKeyPrefix(5, 16384), txn.id), Buffer.from('row'))
-    return { id: txn.id, marks, answer: txn.commit() }
+    return { id: txn.number!, marks, answer: txn.commit() }
   }
   return { engine, log, kv, commit }
 }

@@ -445,7 +445,8 @@ export class TableRun {
   /** The row just written was locked by ON CONFLICT, which RETURNING shows as its xmax. */
   noteUpserted(): void {
     const version = this.#queue.versions?.at(-1)
-    if (version !== undefined) version[VERSION_COLUMNS.findIndex(({ name }) => name === 'xmax')] = this.#txn.id >>> 0
+    if (version !== undefined)
+      version[VERSION_COLUMNS.findIndex(({ name }) => name === 'xmax')] = this.#txn.takeNumber() >>> 0
   }
 
   /** An insert that has waited is given up; whoever does so undoes what it has written. */

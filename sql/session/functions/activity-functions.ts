@@ -92,7 +92,7 @@ function rowOf(backend: Backend): Activity['row'] {
     address,
     null,
     address === null ? (local ? -1 : null) : (backend.identity.options.clientPort ?? null),
-    transaction.txn?.hasWrites === true ? Number(BigInt(transaction.txn.id) & 0xffffffffn) : null,
+    transaction.txn?.number === undefined ? null : transaction.txn.number % 2 ** 32,
     null,
     backend.identity.worker ?? 'client backend',
     encryption !== undefined,

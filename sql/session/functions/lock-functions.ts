@@ -11,7 +11,6 @@ import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { ArrayValue, type Int64, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
-import { isNumbered } from './transaction-functions.ts'
 
 type Keys = readonly [classOid: number, objectOid: number, fields: number]
 const bigKey = (key: Int64): Keys => {
@@ -139,7 +138,7 @@ function* lockRows({ kv, server: { backends } }: Backend): Iterable<readonly Val
   for (const { pid, transaction, awaitedEnd } of backends.values()) {
     if (transaction.block !== 'idle') yield row(pid, { type: 'virtualxid', virtual: virtualOf(pid) }, 'exclusive')
     if (awaitedEnd !== undefined) yield row(pid, { type: 'virtualxid', virtual: virtualOf(awaitedEnd) }, 'share', false)
-    if (transaction.txn !== undefined && isNumbered(transaction.txn)) writers.set(transaction.txn.id, pid)
+    if (transaction.txn?.number !== undefined) writers.set(transaction.txn.number, pid)
   }
   for (const { pid, target, mode, granted, txn, isOfRow, behind } of kv.locks()) {
     if (isOfRow) {

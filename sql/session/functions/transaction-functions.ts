@@ -14,33 +14,27 @@ import type { Backend } from '../backend.ts'
 import { readCommit } from '../sqlstate-of.ts'
 import { ofSession } from './session-function.ts'
 
-/** A number for the transaction: its own in this server's order. */
-const numbered = new WeakSet<Txn>()
+/** Those whose client has been told their number. */
+const told = new WeakSet<Txn>()
 function transactionId(session: Backend): Int64 {
   const txn = session.transaction.ensure()
-  if (!numbered.has(txn) && !session.server.isSnapshot) session.kv.reserveTxnIds()
-  numbered.add(txn)
-  return txn.id
-}
-export const isNumbered = (txn: Txn): boolean => txn.hasWrites || numbered.has(txn)
-
-function assignedId(session: Backend): number | null {
-  const { txn } = session.transaction
-  return txn !== undefined && isNumbered(txn) ? txn.id : null
+  const number = txn.takeNumber()
+  if (!told.has(txn) && !session.server.isSnapshot) session.kv.reserveTxnIds()
+  told.add(txn)
+  return number
 }
 
-/**
- * xmin:xmax:running. A transaction that has only read so far counts as running too, unlike PostgreSQL's: it has its number
- * already, and may write with it.
- */
+const assignedId = (session: Backend): number | null => session.transaction.txn?.number ?? null
+
+/** xmin:xmax:running. */
 function currentSnapshot(session: Backend): Value {
   const txn = session.transaction.ensure()
   const hidden = session.server.kv.unseenBy(txn)
   const unseen = new Set<number>(hidden.running)
   let xmax = hidden.from
   while (unseen.has(xmax - 1)) xmax--
-  const running = [...unseen].filter((id) => id < xmax && id !== txn.id)
-  const xmin = Math.min(running[0] ?? xmax, isNumbered(txn) ? txn.id : xmax)
+  const running = [...unseen].filter((id) => id < xmax && id !== txn.number)
+  const xmin = Math.min(running[0] ?? xmax, txn.number ?? xmax)
   return `${xmin}:${xmax}:${running.join(',')}`
 }
 
