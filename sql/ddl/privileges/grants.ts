@@ -172,17 +172,24 @@ function change(
   const before = acl
   for (const grantee of grantees) {
     if (node.is_grant === true) acl = grantAcl(acl, grantee, grantor, usable, node.grant_option === true)
-    // An owner may always grant: what it has granted does not hang on its own entry.
-    else if (grantee === target.owner) acl = revokeAcl(acl, grantee, grantor, usable, node.grant_option === true)
-    else acl = revoke(ddl, acl, grantee, grantor, usable, node.grant_option === true, node.behavior === 'DROP_CASCADE')
+    else
+      acl = revoke(
+        target.owner,
+        acl,
+        grantee,
+        grantor,
+        usable,
+        node.grant_option === true,
+        node.behavior === 'DROP_CASCADE',
+      )
   }
   if (acl === before && target.acl !== undefined) return
   target.put(acl)
 }
 
 /** REVOKE: what the grantee has granted on with a right it no longer may goes too, or nothing goes. */
-function revoke(
-  ddl: Ddl,
+export function revoke(
+  owner: Oid,
   acl: readonly string[],
   grantee: Oid,
   grantor: Oid,
@@ -196,14 +203,15 @@ function revoke(
     ),
   )
   let out = revokeAcl(acl, grantee, grantor, letters, optionOnly)
-  if (grantee === 0) return out
+  // An owner may always grant: what it has granted does not hang on its own entry.
+  if (grantee === 0 || grantee === owner) return out
   for (const letter of could) {
     if (out.map(parseAclItem).some((item) => item.grantee === grantee && item.grantable.includes(letter))) continue
     for (const dependent of out
       .map(parseAclItem)
       .filter((item) => item.grantor === grantee && item.grantee !== grantee && item.privileges.includes(letter))) {
       if (!cascade) throw sqlError('2BP01', 'dependent privileges exist', { hint: 'Use CASCADE to revoke them too.' })
-      out = revoke(ddl, out, dependent.grantee, grantee, letter, false, true)
+      out = revoke(owner, out, dependent.grantee, grantee, letter, false, true)
     }
   }
   return out

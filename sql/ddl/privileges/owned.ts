@@ -9,11 +9,11 @@ import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED_KINDS, type NamedKind } from '../../catalog/descriptors/named-objects.ts'
 import { parseAclItem } from '../../catalog/privileges/acl.ts'
 import { grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
-import { memberships } from '../../catalog/privileges/privileges.ts'
-import { allSystemGrants } from '../../catalog/privileges/system-grants.ts'
+import { ownedBy as hasRightsOf } from '../../catalog/privileges/privileges.ts'
+import { allSystemGrants, SYSTEM_OWNER } from '../../catalog/privileges/system-grants.ts'
 import type { RowOf } from '../../catalog/store/objects.ts'
 import { sqlError } from '../../types/error.ts'
-import { current, type Ddl, defineDdl, lockRelation, roleFrom, roleOf, update } from '../context.ts'
+import { current, type Ddl, defineDdl, lockRelation, roleFrom, roleOf, update, warning } from '../context.ts'
 import type { ObjectAddress } from '../drop/depend.ts'
 import { drop } from '../drop/drop.ts'
 import { dropLargeObjects, reassignLargeObjects } from '../large-objects.ts'
@@ -22,6 +22,7 @@ import { changeStatistics } from '../statistics.ts'
 import { changeType } from '../types/types.ts'
 import { forgetDefaults } from './default-acl.ts'
 import { putSystemGrants } from './grant-targets.ts'
+import { revoke } from './grants.ts'
 import { ONLY_OWNED, owned } from './owned-rows.ts'
 
 export function registerOwned(): void {
@@ -65,9 +66,7 @@ async function lockFromAbove(ddl: Ddl, relation: Oid): Promise<void> {
 }
 
 function requirePrivileges(ddl: Ddl, role: Oid, what: string): void {
-  const me = roleOf(ddl)
-  if (ddl.editor.role(me)?.superuser !== true && !memberships(ddl.editor, me, true).has(role))
-    throw sqlError('42501', `permission denied to ${what}`)
+  if (!hasRightsOf(ddl.editor, roleOf(ddl), role)) throw sqlError('42501', `permission denied to ${what}`)
 }
 
 const BOOTSTRAP = 10
@@ -104,13 +103,25 @@ function ownedBy(ddl: Ddl, role: Oid): ObjectAddress[] {
   return found
 }
 
-/** Takes the role out of the policies that name it. Gives those that name nobody else: they go. */
+/**
+ * Takes the role out of the policies that name it. Gives those that name nobody else: they go. Only a table's owner may, or a role
+ * could free itself of a restrictive policy.
+ */
 async function leavePolicies(ddl: Ddl, role: Oid): Promise<ObjectAddress[]> {
   const alone: ObjectAddress[] = []
-  for (const { oid, policies: before = [] } of [...ddl.editor.ownAll('relation')]) {
+  for (const { oid, owner, policies: before = [] } of [...ddl.editor.ownAll('relation')]) {
     if (!before.some(({ roles }) => roles.includes(role))) continue
-    await lockRelation(ddl, oid, 'access-exclusive')
+    const isOwner = hasRightsOf(ddl.editor, roleOf(ddl), owner)
+    if (isOwner) await lockRelation(ddl, oid, 'access-exclusive')
     const table = current(ddl, oid)
+    // After a wait it may be another's.
+    if (!isOwner || !hasRightsOf(ddl.editor, roleOf(ddl), table.owner)) {
+      const who = ddl.editor.role(role)?.name
+      for (const { name, roles } of table.policies ?? [])
+        if (roles.includes(role))
+          warning(ddl, '01006', `role "${who}" could not be removed from policy "${name}" for table "${table.name}"`)
+      continue
+    }
     const policies = table.policies?.map((policy) => {
       const roles = policy.roles.filter((each) => each !== role)
       if (roles.length > 0) return { ...policy, roles }
@@ -145,20 +156,21 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
 
 type Granted = RelationRow | TypeRow | FunctionRow | NamespaceRow | DatabaseRow | RowOf[NamedKind]
 
-/** Takes away what the role was granted on anything here, and what it has granted on. */
+/** Takes away what the role was granted on anything here, and what it has granted on, through however many hands. */
 function revokeAll(ddl: Ddl, role: Oid): void {
   const { editor } = ddl
-  const without = <T extends { readonly acl?: readonly string[] }>(row: T): T => {
+  const without = <T extends { readonly acl?: readonly string[] }>(row: T, owner: Oid): T => {
     if (row.acl === undefined) return row
-    const acl = row.acl.filter((text) => {
-      const item = parseAclItem(text)
-      return item.grantee !== role && item.grantor !== role
-    })
-    return acl.length === row.acl.length ? row : { ...row, acl }
+    let { acl } = row
+    for (const { grantee, grantor, privileges } of row.acl.map(parseAclItem))
+      if (grantee === role || grantor === role) acl = revoke(owner, acl, grantee, grantor, privileges, false, true)
+    return acl === row.acl ? row : { ...row, acl }
   }
   const cleared = (row: RelationRow): RelationRow => {
-    const changed = grantableColumns(row).some((column) => without(column) !== column)
-    return changed ? withColumnGrants(without(row), (column) => without(column).acl) : without(row)
+    const changed = grantableColumns(row).some((column) => without(column, row.owner) !== column)
+    return changed
+      ? withColumnGrants(without(row, row.owner), (column) => without(column, row.owner).acl)
+      : without(row, row.owner)
   }
   const put = (
     kind: 'relation' | 'type' | 'function' | 'namespace' | 'database' | NamedKind,
@@ -167,7 +179,7 @@ function revokeAll(ddl: Ddl, role: Oid): void {
     for (const row of [...rows]) {
       // What is the role's own goes or stays with its owner.
       if (row.owner === role) continue
-      const next = 'columns' in row ? cleared(row) : without(row)
+      const next = 'columns' in row ? cleared(row) : without(row, row.owner)
       if (next !== row) editor.put(kind, next)
     }
   }
@@ -178,8 +190,11 @@ function revokeAll(ddl: Ddl, role: Oid): void {
   for (const kind of NAMED_KINDS) put(kind, editor.ownAll(kind))
   for (const row of allSystemGrants(editor)) {
     const { columns = [] } = row
-    if ([row, ...columns].some((each) => without(each) !== each))
-      putSystemGrants(ddl, { ...without(row), columns: columns.map(without).filter(({ acl }) => acl.length > 0) })
+    if ([row, ...columns].some((each) => without(each, SYSTEM_OWNER) !== each))
+      putSystemGrants(ddl, {
+        ...without(row, SYSTEM_OWNER),
+        columns: columns.map((each) => without(each, SYSTEM_OWNER)).filter(({ acl }) => acl.length > 0),
+      })
   }
   forgetDefaults(editor, role)
   put('database', editor.databases())
