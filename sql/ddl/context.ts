@@ -17,7 +17,7 @@ import { DESCRIBE_FUNCTIONS } from '../catalog/functions/functions-describe.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import type { ACL_RIGHTS } from '../catalog/privileges/acl.ts'
-import { allows, memberships, ownedBy, securable } from '../catalog/privileges/privileges.ts'
+import { allows, memberships, ownedBy, refuseRestricted, securable } from '../catalog/privileges/privileges.ts'
 import { Busy, type Editor } from '../catalog/store/editor.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Novelty } from '../session/nodes/cluster.ts'
@@ -367,6 +367,7 @@ export function relationNamespace(
   forbidSystem(ddl, namespace, name.relname!)
   if (name.relpersistence === 'u' && defaultsToTemporary(ddl, name.schemaname))
     throw sqlError('42P16', 'only temporary relations may be created in temporary schemas')
+  if (namespace.oid === ddl.session.tempNamespace) refuseRestricted(ddl.session, 'create temporary table')
   return { namespace, temporary: temporary || namespace.oid === ddl.session.tempNamespace }
 }
 function forbidSystem(ddl: Ddl, namespace: NamespaceRow, name: string): void {

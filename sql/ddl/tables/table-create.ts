@@ -8,7 +8,6 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
 import { errorAt, namesOf } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite, sameExpression } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
@@ -80,10 +79,7 @@ export async function newRelation(
   Pick<RelationRow, 'oid' | 'name' | 'namespace' | 'owner' | 'persistence' | 'rowType' | 'session'> | undefined
 > {
   const { namespace, temporary } = relationNamespace(ddl, name)
-  if (temporary) {
-    refuseRestricted(ddl.session, 'create temporary table')
-    await prepareTemporary(ddl)
-  }
+  if (temporary) await prepareTemporary(ddl)
   const relname = name.relname!
   if (!(await claimRelationName(ddl, namespace.oid, relname))) {
     if (!ifNotExists) throw sqlError('42P07', `relation "${relname}" already exists`)

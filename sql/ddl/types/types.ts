@@ -5,6 +5,7 @@
 import type { DefineStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { creationNamespace, lockName, qualifiedName, roleOf } from '../context.ts'
@@ -32,6 +33,8 @@ const plain = (base: Base): Omit<TypeRow, 'kind' | 'category' | 'array'> => ({
 
 /** Frees the name: an array type made by the system gets another, a shell gives way; 42710 when a real type has it. */
 export function freeTypeName(ddl: Ddl, namespace: Oid, name: string, forRelation: boolean): void {
+  // It would hide a type of that name from whoever has asked for the operation.
+  if (namespace === ddl.session.tempNamespace) refuseRestricted(ddl.session, 'create a type in a temporary schema')
   const taken = ddl.editor.typeByName(namespace, name)
   if (taken === undefined) return
   if (taken.isShell === true && taken.owner === roleOf(ddl)) {
