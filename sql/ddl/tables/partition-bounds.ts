@@ -117,9 +117,11 @@ function fromExpression(ddl: Ddl, table: RelationRow, element: PartitionElem) {
   some(e, (node) => {
     if (node.kind !== 'var') return false
     if (node.column < 0) throw refuse('partition key expressions cannot contain system column references')
-    if (node.column > 0 && table.columns[node.column - 1]!.generated !== undefined)
+    const read = node.column === 0 ? table.columns : [table.columns[node.column - 1]!]
+    const generated = read.find((column) => !column.dropped && column.generated !== undefined)
+    if (generated !== undefined)
       throw errorAt(b, '42P17', 'cannot use generated column in partition key', element.location, {
-        detail: `Column "${table.columns[node.column - 1]!.name}" is a generated column.`,
+        detail: `Column "${generated.name}" is a generated column.`,
       })
     return false
   })
