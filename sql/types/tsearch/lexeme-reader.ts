@@ -13,8 +13,9 @@ export const TSQUERY = oid(3615)
 
 export const POSITION_MAX = 16383
 const POSITION_LIMIT = 16384
-/** Bytes of one lexeme, exclusive; of all lexemes of a vector. */
+/** Bytes of one lexeme. A document's words must stay below it: stored indexes were built without those of just this length. */
 export const LEXEME_BYTES_LIMIT = 2047
+/** Bytes of all lexemes of a vector. */
 export const VECTOR_BYTES_MAX = (1 << 20) - 1
 /** Positions a lexeme keeps. */
 export const POSITIONS_MAX = 256

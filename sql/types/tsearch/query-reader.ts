@@ -195,7 +195,7 @@ export type OperandMeaning = (text: string, weights: number, prefix: boolean) =>
 /** An operand that means itself. Throws 54000 for one that is too long. */
 export function lexemeOperand(whole: string): OperandMeaning {
   return (text, weights, prefix) => {
-    if (byteLength(text) >= LEXEME_BYTES_LIMIT) throw sqlError('54000', `word is too long in tsquery: "${whole}"`)
+    if (byteLength(text) > LEXEME_BYTES_LIMIT) throw sqlError('54000', `word is too long in tsquery: "${whole}"`)
     return { kind: 'lexeme', text, weights, prefix }
   }
 }

@@ -9,10 +9,26 @@ import { comparedBy, comparisons } from '../misc/comparison.ts'
 import { OID } from '../oids.ts'
 import { compareText } from '../text/chars.ts'
 import { ArrayValue, RecordValue, type TsQuery, TsVector } from '../value.ts'
-import { limitedPosition, POSITION_MAX, POSITIONS_MAX, positionOf, weightOf, withWeight } from './lexeme-reader.ts'
+import {
+  byteLength,
+  limitedPosition,
+  POSITION_MAX,
+  POSITIONS_MAX,
+  positionOf,
+  weightOf,
+  withWeight,
+} from './lexeme-reader.ts'
 import { lowerBound, matches } from './match.ts'
 import { STORED_MATCH } from './stored-match.ts'
-import { checkVectorBytes, compareTsVectors, dataBytes, makeVector, tsVectorType, vectorBytes } from './vector-type.ts'
+import {
+  checkLexemeBytes,
+  checkVectorBytes,
+  compareTsVectors,
+  dataBytes,
+  makeVector,
+  tsVectorType,
+  vectorBytes,
+} from './vector-type.ts'
 
 const NO_POSITIONS: readonly number[] = []
 const WEIGHT_NUMBERS: Readonly<Record<string, number>> = { a: 3, A: 3, b: 2, B: 2, c: 1, C: 1, d: 0, D: 0 }
@@ -137,9 +153,12 @@ export const VECTOR_FUNCTIONS: FunctionTable = {
     const words = array.elements.map((text) => {
       if (text === null) throw sqlError('22004', 'lexeme array may not contain nulls')
       if (text === '') throw sqlError('2200F', 'lexeme array may not contain empty strings')
+      checkLexemeBytes(byteLength(text as string))
       return { text: text as string, positions: NO_POSITIONS }
     })
-    return makeVector(words)
+    const vector = makeVector(words)
+    checkVectorBytes(dataBytes(vector))
+    return vector
   }),
   tsvector_unnest: set(
     () => (v: TsVector) =>

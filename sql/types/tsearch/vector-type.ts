@@ -55,6 +55,11 @@ export function dataBytes(v: TsVector): number {
   return bytes
 }
 
+export function checkLexemeBytes(bytes: number): void {
+  if (bytes > LEXEME_BYTES_LIMIT)
+    throw sqlError('54000', `word is too long (${bytes} bytes, max ${LEXEME_BYTES_LIMIT} bytes)`)
+}
+
 export function checkVectorBytes(bytes: number): void {
   if (bytes > VECTOR_BYTES_MAX)
     throw sqlError('54000', `string is too long for tsvector (${bytes} bytes, max ${VECTOR_BYTES_MAX} bytes)`)
@@ -66,8 +71,7 @@ function parseVector(text: string): TsVector {
   let total = 0
   for (let word = reader.next(); word !== undefined; word = reader.next()) {
     const bytes = byteLength(word.text)
-    if (bytes >= LEXEME_BYTES_LIMIT)
-      throw sqlError('54000', `word is too long (${bytes} bytes, max ${LEXEME_BYTES_LIMIT - 1} bytes)`)
+    checkLexemeBytes(bytes)
     checkVectorBytes(total)
     total += bytes
     words.push(word)
