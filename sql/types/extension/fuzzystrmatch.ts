@@ -19,20 +19,25 @@ const EVEN: Costs = { insert: 1, remove: 1, replace: 1 }
 /** What the cheapest way from one text to the other costs, by characters. */
 function distance(from: string, to: string, { insert, remove, replace }: Costs): number {
   const [left, right] = [[...from], [...to]]
-  if (left.length === 0) return (right.length * insert) | 0
-  if (right.length === 0) return (left.length * remove) | 0
+  if (left.length === 0) return right.length * insert
+  if (right.length === 0) return left.length * remove
   if (left.length > LENGTH_MAX || right.length > LENGTH_MAX)
     throw sqlError('22023', `levenshtein argument exceeds maximum length of ${LENGTH_MAX} characters`)
-  let row = Array.from({ length: left.length + 1 }, (_, i) => (i * remove) | 0)
+  let row = Array.from({ length: left.length + 1 }, (_, i) => i * remove)
   right.forEach((wanted, j) => {
-    const next = [((j + 1) * insert) | 0]
+    const next = [(j + 1) * insert]
     left.forEach((given, i) => {
       const kept = row[i]! + (given === wanted ? 0 : replace)
-      next.push(Math.min(row[i + 1]! + insert, next[i]! + remove, kept) | 0)
+      next.push(Math.min(row[i + 1]! + insert, next[i]! + remove, kept))
     })
     row = next
   })
   return row[left.length]!
+}
+
+function asInteger(cost: number): number {
+  if ((cost | 0) !== cost) throw sqlError('22003', 'levenshtein distance out of range')
+  return cost | 0
 }
 
 /** A distance beyond `most` is only said to be so; a negative one is no bound. */
@@ -73,12 +78,12 @@ function checkedMetaphone(text: string, length: number): string {
 export const FUZZYSTRMATCH_FUNCTIONS: FunctionTable = {
   levenshtein: scalar((from: string, to: string) => distance(from, to, EVEN)),
   levenshtein_with_costs: scalar((from: string, to: string, insert: number, remove: number, replace: number) =>
-    distance(from, to, { insert, remove, replace }),
+    asInteger(distance(from, to, { insert, remove, replace })),
   ),
   levenshtein_less_equal: scalar((from: string, to: string, most: number) => bounded(distance(from, to, EVEN), most)),
   levenshtein_less_equal_with_costs: scalar(
     (from: string, to: string, insert: number, remove: number, replace: number, most: number) =>
-      bounded(distance(from, to, { insert, remove, replace }), most),
+      asInteger(bounded(distance(from, to, { insert, remove, replace }), most)),
   ),
   soundex: scalar(soundex),
   difference: scalar(difference),
