@@ -12,18 +12,19 @@
  *     8   privileges on system catalogs, languages, tablespaces and parameters
  *     9   indexes of arrays and of trigrams by nondeterministic collations
  *     10  messages that overtake (mesh.ts); all sessions for another node in bundles (server/pgwire/bundle.ts)
+ *     11  the second version of spellings in indexes by nondeterministic collations (sql/types/text/fold.ts)
  *
  * Fields that older nodes may do without need no new number. On a connection, what both know is used; in the log, and where all have
  * to play along, what every member knows.
  */
-export const VERSION = 10
+export const VERSION = 11
 export const OVERTAKING_VERSION = 10
 export const BUNDLES_VERSION = 10
 export const PLACES_VERSION = 7
 export const DISTRIBUTING_VERSION = 7
 export const ROUNDS_VERSION = 6
 /** Of what SQL makes and keeps in the catalog. */
-export const CATALOG_VERSIONS = { objects: 4, 'system-grants': 8, 'loose-indexes': 9 } as const
+export const CATALOG_VERSIONS = { objects: 4, 'system-grants': 8, 'loose-indexes': 9, 'second-folding': 11 } as const
 export const QUORUM_VERSION = 5
 export const SHAPES_VERSION = 5
 export const LOADS_VERSION = 4

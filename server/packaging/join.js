@@ -7,6 +7,7 @@
  * A source finds its data files and addons beside itself; `import.meta` would name the joined script, so each source's own
  * place is written in its stead.
  */
+import { isAscii } from 'node:buffer'
 import { createHash } from 'node:crypto'
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { readFile, rm } from 'node:fs/promises'
@@ -96,7 +97,7 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     external: APART,
     banner: {
       js: `${isWrapped ? OPENING : isOurs ? STRICT : ''}
-const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${root}, '/'))
+const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${escaped(root)}, '/'))
 const alopexUrl = (file) => new URL(file, alopexRoot).href
 const alopexPath = require('node:url').fileURLToPath`,
     },
@@ -109,9 +110,22 @@ const alopexPath = require('node:url').fileURLToPath`,
   })
   await stop()
   const [{ contents }] = outputFiles
+  if (isWrapped) requireAscii(entry, contents)
   // What bin/kept-code.cjs knows the script by.
   const text = Buffer.concat([contents, Buffer.from(`// ${createHash('sha1').update(contents).digest('hex')}\n`)])
   return { text, files: Object.keys(metafile.inputs) }
+}
+
+const NOT_ASCII = /[^\0-\x7f]/g
+const escaped = (text) => text.replace(NOT_ASCII, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
+
+/** bin/kept-code.cjs takes each byte for a character. esbuild escapes strings and names, but no patterns or tagged templates. */
+function requireAscii(entry, contents) {
+  if (isAscii(contents)) return
+  const lines = Buffer.from(contents).toString().split('\n')
+  const line = lines.find((each) => each.search(NOT_ASCII) >= 0)
+  const [found] = /[^\0-\x7f]+/.exec(line)
+  throw new Error(`The script of ${entry} must be ASCII: write ${found} as ${escaped(found)} in the source of\n${line}`)
 }
 
 /** A program finds their scripts from the root, a library beside itself. */

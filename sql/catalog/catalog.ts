@@ -511,6 +511,8 @@ export interface IndexKey {
   readonly collation: Oid
   /** Its collation is nondeterministic, and entries hold one spelling for all strings that are equal (types/text/fold.ts). */
   readonly folded?: true
+  /** Of those spellings; 1 where it is missing. It changes only with the storage. */
+  readonly foldVersion?: 2
   readonly descending: boolean
   readonly nullsFirst: boolean
 }

@@ -3,11 +3,11 @@ import { expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 import { isCluster } from '../support/target.ts'
 
-async function open() {
+async function open(allKnow = (_novelty: string) => false) {
   const { ask, close, database } = await openEmbedded()
   onTestFinished(close)
   await ask('set enable_seqscan = off')
-  const cluster = { allKnow: () => false, checkCommit() {}, unconfirmed() {} }
+  const cluster = { allKnow, checkCommit() {}, unconfirmed() {} }
   Object.assign(database, { cluster })
   return { ask, upgrade: () => Object.assign(cluster, { allKnow: () => true }) }
 }
@@ -59,3 +59,27 @@ test.skipIf(isCluster)('a nondeterministic collation means the same to all nodes
   upgrade()
   expect(await ignoresCase('late')).toMatch(/^f$/m)
 })
+
+test.skipIf(isCluster).each(['index', 'index concurrently'])(
+  'spellings stay until reindex %s after the upgrade',
+  async (words) => {
+    const { ask, upgrade } = await open((novelty) => novelty !== 'second-folding')
+    await ask(`create collation ja (provider = icu, deterministic = false, locale = 'ja-u-ks-level1')`)
+    await ask(`create table t (a varchar(9) collate ja primary key)`)
+    await ask(`insert into t values ('£5'), ('เก'), ('カー')`)
+    const expectTaken = async (...values: string[]) => {
+      for (const value of values) expect(await ask(`insert into t values ('${value}')`)).toContain('23505')
+    }
+    await ask(`reindex ${words} t_pkey`)
+    expect(await ask(`insert into t values ('カア')`)).toMatch(/^INSERT/)
+    upgrade()
+    for (const statement of ['alter table t alter a type varchar(20) collate ja', 'vacuum full t']) {
+      expect(await ask(statement)).toMatch(/^(ALTER|VACUUM)/)
+      await expectTaken('£5', 'เก')
+    }
+    expect(await ask(`reindex index t_pkey`)).toContain('23505')
+    await ask(`delete from t where a collate "C" = 'カア'`)
+    expect(await ask(`reindex ${words} t_pkey`)).toMatch(/^REINDEX/)
+    await expectTaken('£5', 'เก', 'カア')
+  },
+)

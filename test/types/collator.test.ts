@@ -37,6 +37,6 @@ test('the root order is not that of the machine’s language', () => {
 
 test('a collation of an earlier release keeps the spellings that its indexes hold', () => {
   const locale = { provider: 'i', name: 'en-u-kc-ks-level1', isDeterministic: false } as const
-  expect(collatorFor({ ...locale, isReadAsBefore: true }).fold('José')).toBe('jose')
-  expect(collatorFor(locale).fold('José')).toBe('Jose')
+  expect(collatorFor({ ...locale, isReadAsBefore: true }).fold('José', 2)).toBe('jose')
+  expect(collatorFor(locale).fold('José', 2)).toBe('Jose')
 })

@@ -20,7 +20,15 @@ test.each([
   ['en-u-ks-level1', 'เกาะ น\u0e49\u0e4d\u0e32', 'กเ\u034fาะ น\u0e33'],
   ['und-u-kn-true-ka-shifted', 'A-007', 'A7'],
 ])('%s spells %s as ever', (name, text, spelled) => {
-  expect(collator(name).fold(text)).toBe(spelled)
+  expect(collator(name).fold(text, 2)).toBe(spelled)
+})
+
+test.each([
+  ['und-u-ks-level2', '£5 20°', '£\u034f5 20°\u034f'],
+  ['und-u-ks-level2', 'เก', 'เก'],
+  ['en-u-ks-level1', 'Col·la', 'colla'],
+])('the first version under %s spells %s as earlier releases did', (name, text, spelled) => {
+  expect(collator(name).fold(text, 1)).toBe(spelled)
 })
 
 const LETTERS = [...'aAeEoOsScChHiIıİäÄåÅæÆøØöéÉßłŁlσςΣйЙиеёЁかカがｶ01 -\u0301\u0308\u00ad']
@@ -36,8 +44,10 @@ test.each([
 ])('under %s pairs of letters are spelled alike just where they are equal', (name) => {
   const { compare, fold } = collator(name)
   const sorted = LETTERS.flatMap((a) => [a, ...LETTERS.map((b) => a + b)]).sort(compare)
-  expect(sorted.filter((s) => compare(fold(s), s) !== 0)).toEqual([])
-  const apart = sorted.filter((s, i) => i > 0 && compare(sorted[i - 1]!, s) === 0 && fold(sorted[i - 1]!) !== fold(s))
+  expect(sorted.filter((s) => compare(fold(s, 2), s) !== 0)).toEqual([])
+  const apart = sorted.filter(
+    (s, i) => i > 0 && compare(sorted[i - 1]!, s) === 0 && fold(sorted[i - 1]!, 2) !== fold(s, 2),
+  )
   expect(apart).toEqual([])
 })
 
@@ -66,7 +76,7 @@ test.each(LOCALES)('under %s words are spelled alike just where they are equal',
   )
   for (const level of [1, 2, 3]) {
     const { compare, fold } = collator(`${locale}-ks-level${level}`)
-    const keys = words.sort(compare).map((word) => fold(word))
+    const keys = words.sort(compare).map((word) => fold(word, 2))
     expect(words.filter((word, i) => compare(keys[i]!, word) !== 0)).toEqual([])
     const apart = words.flatMap((word, i) =>
       i > 0 && keys[i - 1] !== keys[i] && compare(words[i - 1]!, word) === 0

@@ -19,10 +19,11 @@ export const isNothing = (cell: string): boolean => NOTHING.has(cell.trim().toLo
 export const NULL_MARK = String.raw`\N`
 
 /** East Asian keyboards type digits and marks in full width: １２．５. */
-const narrowed = (cell: string): string => cell.replaceAll(/[！-～]+/g, (wide) => wide.normalize('NFKC'))
+const narrowed = (cell: string): string => cell.replaceAll(/[\uff01-\uff5e]+/g, (wide) => wide.normalize('NFKC'))
 
-const CURRENCY = /^[€$£¥]\s*|\s*(?:[€$£¥]|EUR|USD|GBP|CHF)$/gu
-const GROUPS = String.raw`\d{1,3}(?:[ \u00a0\u202f'’]\d{3})+`
+/** €, $, £ and ¥. */
+const CURRENCY = /^[\u20ac$\u00a3\u00a5]\s*|\s*(?:[\u20ac$\u00a3\u00a5]|EUR|USD|GBP|CHF)$/gu
+const GROUPS = String.raw`\d{1,3}(?:[ \u00a0\u202f'\u2019]\d{3})+`
 const NUMBERS: Readonly<Record<Decimal, RegExp>> = {
   '.': new RegExp(String.raw`^-?(?:\d*|[1-9]\d{0,2}(?:,\d{3})+|${GROUPS})(?:\.\d+)?(?:e[-+]?\d+)?$`, 'iu'),
   ',': new RegExp(String.raw`^-?(?:\d*|[1-9]\d{0,2}(?:\.\d{3})+|${GROUPS})(?:,\d+)?(?:e[-+]?\d+)?$`, 'iu'),
@@ -32,7 +33,7 @@ const SIGNS: Readonly<Record<string, string>> = { EUR: '€', USD: '$', GBP: '£
 
 /** Of a cell that is a number. */
 export function currencyOf(cell: string): string | undefined {
-  const found = /[€$£¥]|EUR|USD|GBP|CHF/.exec(cell)?.[0]
+  const found = /[\u20ac$\u00a3\u00a5]|EUR|USD|GBP|CHF/.exec(cell)?.[0]
   return found && (SIGNS[found] ?? found)
 }
 
@@ -44,7 +45,7 @@ export function numberOf(cell: string, decimal: Decimal): string | undefined {
   else if (/^\d.*-$/.test(text)) text = `-${text.slice(0, -1)}`
   text = text.replaceAll(CURRENCY, '')
   if (!/^-?[.,]?\d/.test(text) || !NUMBERS[decimal].test(text) || /^-?0\d/.test(text)) return undefined
-  const bare = text.replaceAll(decimal === '.' ? /[, \u00a0\u202f'’]/gu : /[. \u00a0\u202f'’]/gu, '')
+  const bare = text.replaceAll(decimal === '.' ? /[, \u00a0\u202f'\u2019]/gu : /[. \u00a0\u202f'\u2019]/gu, '')
   return bare.replace(',', '.')
 }
 

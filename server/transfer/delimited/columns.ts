@@ -85,7 +85,7 @@ class ColumnStudy {
     this.#isAllVersions &&= VERSION.test(text.trim())
     this.#isUnlikeDates ||= this.#isAllVersions && UNLIKE_DATE.test(text.trim())
     this.cells++
-    this.#hasDigits ||= /[\d０-９]/.test(text)
+    this.#hasDigits ||= /[\d\uff10-\uff19]/.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
     else this.#narrow(text, line)
   }

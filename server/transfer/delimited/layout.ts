@@ -157,7 +157,10 @@ function isSparseRow({ fields }: TextRecord, full: TextRecord, isToldRows: boole
 /** Names are no numbers and no dates, and each is there once. */
 function looksLikeHeader({ fields }: TextRecord): boolean {
   const names = fields.map((field) => field.trim()).filter((field) => field !== '')
-  return names.every((name) => !/^[-+(]?[\d.,'’%€$£\s:/-]+\)?$/u.test(name)) && new Set(names).size === names.length
+  return (
+    names.every((name) => !/^[-+(]?[\d.,'\u2019%\u20ac$\u00a3\s:/-]+\)?$/u.test(name)) &&
+    new Set(names).size === names.length
+  )
 }
 
 function sample(text: string, separator: string, isWhole: boolean): TextRecord[] {

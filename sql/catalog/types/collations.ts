@@ -143,13 +143,13 @@ export const hasKeyOrder = (catalog: Catalog, type: Oid, collation: Oid | undefi
     : collatedType(catalog, type, collation) === catalog.type(type))
 
 /** The type of an index's key as its entries have it. */
-export function keyType(catalog: Catalog, { type, collation, folded }: IndexKey): Type {
+export function keyType(catalog: Catalog, { type, collation, folded, foldVersion }: IndexKey): Type {
   if (folded !== true) return catalog.type(type)
   const { decodeKey: _, ...plain } = catalog.type(type)
   const { fold } = collatorOf(catalog, collation)!
   const text = foldedType(catalog, type)
   const bare = text === OID.bpchar ? trimBlanks : (s: string) => s
-  const encodeKey: Type['encodeKey'] = (value, to) => to.text(fold(bare(value as string)))
+  const encodeKey: Type['encodeKey'] = (value, to) => to.text(fold(bare(value as string), foldVersion ?? 1))
   if (text === baseOf(catalog, type)) return { ...plain, encodeKey }
   return { ...plain, encodeKey: (value, to) => encodeArray(value as ArrayValue, encodeKey, to) }
 }

@@ -29,6 +29,7 @@ import { beginDdl, current, type Ddl, isUpgraded, lockRelation, update } from '.
 import { chooseRelationName } from '../names.ts'
 import { drivePauses } from '../query.ts'
 import { removeStorage } from '../tables/storage.ts'
+import { asReindexed } from './index-make.ts'
 import { followingGraph } from './vector-build.ts'
 
 /** Milliseconds between looks at what others are doing. */
@@ -112,8 +113,18 @@ export async function reindexConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid
   await fillConcurrently(ddl, tableOid, other, !excludes)
   await laterStep(ddl, tableOid, async (swapping) => {
     const [before, filled] = [current(swapping, indexOid), current(swapping, other)]
-    update(swapping, { ...before, storageId: filled.storageId, index: { ...before.index!, valid: true } })
-    update(swapping, { ...filled, name: nameFor(swapping, before, 'ccold'), storageId: before.storageId })
+    // The keys say how the entries are spelled, so they go with the storage.
+    update(swapping, {
+      ...before,
+      storageId: filled.storageId,
+      index: { ...before.index!, keys: filled.index!.keys, valid: true },
+    })
+    update(swapping, {
+      ...filled,
+      name: nameFor(swapping, before, 'ccold'),
+      storageId: before.storageId,
+      index: { ...filled.index!, keys: before.index!.keys },
+    })
     await seen(swapping, tableOid)
   })
   await nextTransaction(ddl)
@@ -148,7 +159,7 @@ const nameFor = (ddl: Ddl, index: RelationRow, label: string): string =>
 /** The same index under a new storage id: no constraint's, not valid. */
 function putTwin(ddl: Ddl, tableOid: Oid, indexOid: Oid): Oid {
   const { editor } = ddl
-  const [table, index] = [current(ddl, tableOid), current(ddl, indexOid)]
+  const [table, index] = [current(ddl, tableOid), asReindexed(ddl, current(ddl, indexOid))]
   const { parents: _, ...own } = index
   const twin = update(ddl, {
     ...own,

@@ -23,7 +23,7 @@ import { CONFLICT, collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { binder, current, type Ddl, requireUpgraded, schemaNamed, update, warning } from '../context.ts'
+import { binder, current, type Ddl, isUpgraded, requireUpgraded, schemaNamed, update, warning } from '../context.ts'
 import { indexColumnNames } from '../names.ts'
 import { classOptions } from '../tables/options.ts'
 import { isImmutable, readsSettings } from '../volatility.ts'
@@ -265,7 +265,7 @@ export function putIndex(ddl: Ddl, tableOid: Oid, spec: IndexSpec): RelationRow 
       dropped: false,
     }
   })
-  const keys = spec.keys.map(({ name: _, ...key }) => withFolding(ddl, key, spec.method))
+  const keys = spec.keys.map(({ name: _, ...key }) => withNewestFolding(ddl, withFolding(ddl, key, spec.method)))
   const clustered = spec.clustered && mayCluster(keys)
   const index: IndexRow = {
     table: tableOid,
@@ -329,6 +329,16 @@ export function withFolding(ddl: Ddl, { folded: _, ...key }: IndexKey, method: I
   return { ...key, folded: true }
 }
 const FOLDED: ReadonlySet<Oid> = new Set([OID.text, OID.varchar, OID.bpchar])
+
+/** Only for a key whose entries are all about to be written. */
+export const withNewestFolding = (ddl: Ddl, { foldVersion: _, ...key }: IndexKey): IndexKey =>
+  key.folded === true && isUpgraded(ddl, 'second-folding') ? { ...key, foldVersion: 2 } : key
+
+/** The index as REINDEX builds it. Other rewrites keep its spellings, so as not to fail at duplicates that these have let in. */
+export const asReindexed = (ddl: Ddl, row: RelationRow): RelationRow => ({
+  ...row,
+  index: { ...row.index!, keys: row.index!.keys.map((key) => withNewestFolding(ddl, key)) },
+})
 
 /** Rows never lie under folded keys: what ICU has a say in stays where REINDEX can write it anew. */
 export const mayCluster = (keys: readonly IndexKey[]): boolean => keys.every((key) => key.folded !== true)

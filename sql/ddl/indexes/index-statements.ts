@@ -39,7 +39,7 @@ import { shareIndex } from '../tables/partitions.ts'
 import { fillIndex, refillIndex } from '../tables/storage.ts'
 import { lockLabels } from '../types/enum-labels.ts'
 import { buildConcurrently, holdingTable, reindexConcurrently, untilLetGo } from './index-concurrently.ts'
-import { bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
+import { asReindexed, bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
 import { checkScalar, isVectorMethod } from './index-vector.ts'
 
 export function registerIndexes(): void {
@@ -153,7 +153,7 @@ async function reindexOne(ddl: Ddl, { oid, index }: RelationRow, concurrently: b
 
 async function rebuild(ddl: Ddl, row: RelationRow): Promise<void> {
   requireNotWritten(ddl, row.index!.table, 'REINDEX INDEX', row)
-  await refillIndex(ddl, row)
+  await refillIndex(ddl, asReindexed(ddl, row))
 }
 
 /** A table that somebody drops while it waits for its turn is passed over. */
@@ -178,7 +178,7 @@ async function reindexBeside(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): 
         continue
       }
       // Nobody else sees a temporary table: there is nothing to be concurrent with.
-      if (index.session !== undefined) await refillIndex(now, index)
+      if (index.session !== undefined) await refillIndex(now, asReindexed(now, index))
       else if (!index.index!.valid && indexes.length > 1)
         warning(
           now,

@@ -26,7 +26,7 @@ import type { ObjectAddress } from '../drop/depend.ts'
 import { dependencyGraph } from '../drop/dependency-graph.ts'
 import { drop } from '../drop/drop.ts'
 import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
-import { defaultOpclass, findColumn, mayCluster, withFolding } from '../indexes/index-make.ts'
+import { defaultOpclass, findColumn, mayCluster, withFolding, withNewestFolding } from '../indexes/index-make.ts'
 import { checkVectorKeys, isVectorMethod } from '../indexes/index-vector.ts'
 import { parseOne, quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
@@ -595,9 +595,9 @@ function retypeIndex(
       opclass,
       ...(options !== undefined && opclass === key.opclass && { options }),
     }
+    if (next.collation !== key.collation) return withNewestFolding(ddl, withFolding(ddl, next, index.method))
     // Entries that are not written anew keep their form.
-    const stays = next.collation === key.collation && key.folded !== true
-    return stays ? next : withFolding(ddl, next, index.method)
+    return key.folded === true ? withFolding(ddl, next, index.method) : next
   })
   // Its options are checked if it is built anew.
   if (isVectorMethod(index.method) && keys.at(-1) !== index.keys.at(-1))

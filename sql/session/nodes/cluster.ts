@@ -240,4 +240,4 @@ export interface Cluster {
 export const PREPARATION = '/* preparation */ '
 
 /** What releases have added to the catalog. */
-export type Novelty = 'objects' | 'system-grants' | 'loose-indexes'
+export type Novelty = 'objects' | 'system-grants' | 'loose-indexes' | 'second-folding'

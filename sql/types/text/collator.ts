@@ -11,7 +11,7 @@ import { notSupported, sqlError } from '../error.ts'
 import { type FunctionBody, scalar } from '../function.ts'
 import { initcap, lower, upper } from './case.ts'
 import { compareText, trimBlanks } from './chars.ts'
-import { folder, isSpelled } from './fold.ts'
+import { type FoldVersion, folder, isSpelled } from './fold.ts'
 import { like } from './like.ts'
 
 export interface CollationLocale {
@@ -32,7 +32,7 @@ export interface Collator {
   /** Gives all equal strings one form. Made anew for each use: it remembers what it has seen. */
   canonical(): (s: string) => string
   /** The same for good, as an index stores it (fold.ts). */
-  fold(s: string): string
+  fold(s: string, version: FoldVersion): string
   /** False where `fold` does not know the language's rules. */
   readonly canFold: boolean
   upper(s: string): string
@@ -137,11 +137,11 @@ function makeCollator({ provider, name, isDeterministic, isReadAsBefore = false 
       : new Intl.Collator(isReadAsBefore ? language : orRoot(language), options).compare
   const compare = (a: string, b: string): number =>
     a === b ? 0 : order(a, b) || (isDeterministic ? compareText(a, b) : 0)
-  let fold: ((s: string) => string) | undefined
+  const folders: Partial<Record<FoldVersion, (s: string) => string>> = {}
   return {
     isDeterministic,
     compare,
-    fold: (s) => (isDeterministic ? s : (fold ??= folder(compare))(s)),
+    fold: (s, version) => (isDeterministic ? s : (folders[version] ??= folder(compare, version))(s)),
     canFold: isDeterministic || isSpelled(language),
     canonical: () => (isDeterministic ? (s: string) => s : canonicalBy(compare)),
     ...(provider === 'i' ? fullCase(language) : simpleCase(language)),

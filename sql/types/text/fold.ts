@@ -6,14 +6,14 @@
  * Sort keys would change with every release of ICU. A spelling is plain text, and changes only when ICU changes its mind on whether
  * the letters in it are equal. It is made letter by letter, after those that take their sound from a neighbour are written out, and the
  * collator is asked whether it still equals the string: different strings never share one. Spellings are stored, so neither the steps
- * here nor the list of letters may ever change.
+ * here nor the list of letters may change within a version.
  */
 import { sqlError } from '../error.ts'
 
 type Compare = (a: string, b: string) => number
 
 /** A character with the marks on it. Catalan's dot after l is one. */
-const LETTER = /[lL]·\p{M}*|\P{M}\p{M}*|\p{M}+/gsu
+const LETTER = /[lL]\u00b7\p{M}*|\P{M}\p{M}*|\p{M}+/gsu
 const ASCII = /^[\0-\x7f]*$/
 /** Counts for nothing, but keeps two letters from being read as one: Czech ch, Danish aa. */
 const APART = '\u034f'
@@ -35,14 +35,30 @@ const REMEMBERED_MAX = 20_000
 /** Of a string whose letters have to be kept apart, which takes a comparison of all before each. */
 const JOINED_MAX = 8192
 
-/** Thai and Lao: am in two parts, and a vowel that is written before its consonant but read after it. */
-const TURNED = /\u0e4d\u0e32|\u0ecd\u0eb2|[เ-ไ][ก-ฮ]|[ເ-ໄ][ກ-ຮໜ-ໟ]/g
+/**
+ * An index keeps the version that it was built by. 1 reads each byte of the letters in `patternsOf` as a character, as earlier releases
+ * did by mistake: it misses some equal strings in Thai, Lao and Japanese, and sets signs like £ and ° apart.
+ */
+export type FoldVersion = 1 | 2
+
+type Patterns = Readonly<Record<'turned' | 'leadingVowel' | 'echo' | 'lastKana', RegExp>>
+
+/** Version 1 depends on which letters are escaped here. */
+function patternsOf(version: FoldVersion): Patterns {
+  const pattern = (source: string, flags = ''): RegExp =>
+    new RegExp(version === 1 ? String.fromCharCode(...new TextEncoder().encode(source)) : source, flags)
+  return {
+    // Thai and Lao: am in two parts, and a vowel that is written before its consonant but read after it.
+    turned: pattern('\\u0e4d\\u0e32|\\u0ecd\\u0eb2|[เ-ไ][ก-ฮ]|[ເ-ໄ][ກ-ຮໜ-ໟ]', 'g'),
+    leadingVowel: pattern('[เ-ไເ-ໄ]', 'g'),
+    // Japanese: the signs that lengthen or repeat the kana before them.
+    echo: pattern('[ーｰ]|[ゝヽ]\\u3099?', 'g'),
+    lastKana: pattern('[ぁ-ゖァ-ヺㇰ-ㇿｦ-ｯｱ-ﾝ](?=[^ぁ-ゖァ-ヺㇰ-ㇿｦ-ｯｱ-ﾝ]*$)'),
+  }
+}
+
 const WHOLE_AM: Readonly<Record<string, string>> = { '\u0e4d\u0e32': '\u0e33', '\u0ecd\u0eb2': '\u0eb3' }
-const LEADING_VOWEL = /[เ-ไເ-ໄ]/g
-/** Japanese: the signs that lengthen or repeat the kana before them. */
-const ECHO = /[ーｰ]|[ゝヽ]\u3099?/g
-const KANA = /[ぁ-ゖァ-ヺㇰ-ㇿｦ-ｯｱ-ﾝ](?=[^ぁ-ゖァ-ヺㇰ-ㇿｦ-ｯｱ-ﾝ]*$)/
-/** So many characters before such a sign may count. */
+/** So many characters before a sign that lengthens or repeats may count. */
 const ECHO_REACH = 4
 /** Hungarian: letters of two and three characters, and their doubles, of which only the first character is written twice. */
 const DIGRAPH = /ccs|ddzs?|ggy|lly|nny|ssz|tty|zzs|cs|dzs?|sz|zs/g
@@ -74,9 +90,10 @@ const span = (first: number, last: number): string[] =>
   Array.from({ length: last - first + 1 }, (_, i) => String.fromCharCode(first + i))
 
 /** Throws 54000 for a long string that cannot be spelled letter by letter. */
-export function folder(compare: Compare): (s: string) => string {
+export function folder(compare: Compare, version: FoldVersion): (s: string) => string {
+  const patterns = patternsOf(version)
   const alone = speller(compare)
-  const spell = (letter: string): string => alone(letter).replace(LEADING_VOWEL, `$&${APART}`)
+  const spell = (letter: string): string => alone(letter).replace(patterns.leadingVowel, `$&${APART}`)
   const ascii = span(0, 0x7f).map(spell)
   const isNumeric = compare('01', '1') === 0
   const hasDoubles = compare('ssz', 'szsz') === 0
@@ -88,7 +105,7 @@ export function folder(compare: Compare): (s: string) => string {
   }
   const rewritten = (s: string, other: string): string => (other === s || compare(other, s) === 0 ? other : s)
   return (s) => {
-    let text = byLetters(ASCII.test(s) ? s : rewritten(s, writtenOut(s.normalize('NFD'), compare)))
+    let text = byLetters(ASCII.test(s) ? s : rewritten(s, writtenOut(s.normalize('NFD'), compare, patterns)))
     if (hasDoubles) text = byLetters(rewritten(text, text.replace(DIGRAPH, undoubled)))
     if (!isNumeric) return text
     const shorter = text.replace(LEADING_ZEROS, '')
@@ -99,15 +116,15 @@ export function folder(compare: Compare): (s: string) => string {
 const undoubled = (letter: string): string => (DOUBLED.test(letter) ? (APART + letter.slice(1)).repeat(2) : letter)
 
 /** The string with letters that stand for themselves, in the order in which they are read. */
-function writtenOut(s: string, compare: Compare): string {
+function writtenOut(s: string, compare: Compare, { turned, echo, lastKana }: Patterns): string {
   return s
-    .replace(TURNED, (pair) => {
+    .replace(turned, (pair) => {
       const read = WHOLE_AM[pair] ?? APART + pair[1]! + pair[0]! + APART
       return compare(read, pair) === 0 ? read : pair
     })
-    .replace(ECHO, (sign: string, at: number, whole: string) => {
+    .replace(echo, (sign: string, at: number, whole: string) => {
       const before = whole.slice(Math.max(0, at - ECHO_REACH), at)
-      const kana = KANA.exec(before)?.[0] ?? ''
+      const kana = lastKana.exec(before)?.[0] ?? ''
       const sounds = [sign, ...'あいうえおん', kana, `${kana}\u3099`, `${kana}\u309a`, `${kana}\u3099\u3099`]
       const sound = sounds.find((each) => compare(before + APART + each, before + sign) === 0)
       return sound === undefined ? sign : APART + sound

@@ -34,7 +34,7 @@ export const CLASSES: Readonly<Record<string, CharacterSet>> = {
   cntrl: (point) => point < 32 || (point >= 127 && point <= 0x9f),
   digit: isDigit,
   graph: isGraph,
-  lower: property(/[\p{Lowercase}\p{Lt}ʕ]/u),
+  lower: property(/[\p{Lowercase}\p{Lt}\u0295]/u),
   print: isPrinted,
   punct: (point) => isGraph(point) && !alphaOrDigit(point),
   space: isSpace,
