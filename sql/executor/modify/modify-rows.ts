@@ -774,6 +774,8 @@ export class TableRun {
     isNewest: boolean,
   ): Generator<Pause, MutableRow | typeof CHANGED | undefined, undefined> {
     const { outside } = destination(this.writer.table, from.writer.table)
+    // Its new partition may store what this one computes.
+    from.generate(next)
     let isLocked = isNewest
     if (from.triggers?.changesRows('delete') === true) {
       const shown = yield* from.show('delete', key, old, undefined, isNewest)
@@ -788,6 +790,7 @@ export class TableRun {
     const moved = yield* this.put(outside(next))
     this.#queue.isMoving = false
     if (moved !== undefined) this.#queue.moved(this.writer, from.writer.table, outside(old as MutableRow), moved)
+    else this.triggers?.gather('update', outside(old as MutableRow), undefined)
     return moved
   }
 }

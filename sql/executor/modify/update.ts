@@ -145,9 +145,7 @@ function* updated(update: Update, x: Execution): Steps {
           isNewest ||= isShown
           const leaves = place !== undefined && !at.fits(next)
           if (leaves) {
-            // Its new partition may store what this one computes.
-            at.generate(next)
-            // And it may have triggers.
+            // Its new partition may have triggers.
             hasOthers = true
             const moved: MutableRow | typeof CHANGED | undefined = yield* run.move(at, key, old, next, isNewest)
             if (moved !== CHANGED) {
