@@ -132,6 +132,7 @@ function bindAction(b: BindContext, scope: Scope, row: RelationRow, clause: Merg
       }
     }
     default:
+      wantAccess(b, row.oid, 'r')
       return { kind: 'nothing' }
   }
 }
