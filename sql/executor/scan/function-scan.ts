@@ -27,9 +27,9 @@ import {
   callsUsers,
   compileSet,
   compileSingle,
+  compileSpread,
   isSet,
   setLevels,
-  spread,
 } from './sets.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
@@ -48,6 +48,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
   const sources = plan.calls.map(({ call, columns }) =>
     isSet(call) ? compileSet(call, once, columns) : single(call, once, columns),
   )
+  const spreads = plan.calls.map((call) => compileSpread(call, env))
   // A user's function reads the store while it answers.
   const mayServe = plan.calls.every(({ call }) => !isSet(call) || !callsUsers(call))
   return {
@@ -72,7 +73,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
                 left--
               } else value = next.value
             }
-            spread(plan.calls[i]!, value, row)
+            spreads[i]!(x, value, row)
           }
           if (left === 0) return undefined
           if (plan.ordinality) row.push(++ordinal)

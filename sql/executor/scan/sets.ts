@@ -96,10 +96,34 @@ export function compileSingle(
 }
 
 /** Appends a call's value to the row; a composite as its fields. */
-export function spread({ columns, composite }: CallInFrom, value: Value, row: MutableRow): void {
-  if (!composite) row.push(value)
-  else
-    for (let i = 0; i < columns.length; i++) row.push(value instanceof RecordValue ? (value.values[i] ?? null) : null)
+export function compileSpread(
+  { call, columns, composite }: CallInFrom,
+  { catalog }: ExpressionEnv,
+): (x: Execution, value: Value, row: MutableRow) => void {
+  if (!composite) return (_, value, row) => row.push(value)
+  // A function declared to return record sees to its columns itself; `unnest` or COALESCE hands on whatever it was given.
+  const isChecked =
+    call.type !== OID.record || (call.kind === 'call' && catalog.function(call.function)?.returnType === OID.record)
+  return (x, value, row) => {
+    for (let i = 0; i < columns.length; i++) {
+      if (!(value instanceof RecordValue)) row.push(null)
+      else row.push(isChecked ? (value.values[i] ?? null) : fieldAs(x, value, i, columns[i]!))
+    }
+  }
+}
+
+/** A record's field as a value of the column. One of another type is read from its text, where PostgreSQL refuses it. */
+function fieldAs(
+  { catalog, context }: Execution,
+  record: RecordValue,
+  at: number,
+  { type, typmod }: Columns[number],
+): Value {
+  const value = record.values[at] ?? null
+  if (value === null) return null
+  const found = record.types[at]!
+  if (typmod < 0 && (found === type || catalog.cast(found, type)?.method === 'b')) return value
+  return context.type(type).input(context.type(found).output(value, context), typmod, context)
 }
 
 /**

@@ -17,7 +17,7 @@ import { compilePredicate, compileRow } from '../expression/compile.ts'
 import { type KeyTable, keyColumnOf, keyTable } from '../hashing.ts'
 import { compileLimits, uniqueOrder } from '../limit.ts'
 import type { Execution, MutableRow, RowBatch, RowChain } from '../operator.ts'
-import { compileSet, compileSingle, isSet, setLevels, spread } from '../scan/sets.ts'
+import { compileSet, compileSingle, compileSpread, isSet, setLevels } from '../scan/sets.ts'
 import { cut, rowOrder, sortColumns } from '../sort/order.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
@@ -162,9 +162,10 @@ function scanned({ calls, ordinality }: Of<'function-scan'>, env: CompileEnv): R
     }
   })
   const isBare = calls.length === 1 && !calls[0]!.composite && !ordinality
-  const rowAt = (sets: readonly (readonly Value[])[], at: number): MutableRow => {
+  const spreads = calls.map((call) => compileSpread(call, env))
+  const rowAt = (x: Execution, sets: readonly (readonly Value[])[], at: number): MutableRow => {
     const row: MutableRow = []
-    for (let i = 0; i < sets.length; i++) spread(calls[i]!, sets[i]![at] ?? null, row)
+    for (let i = 0; i < sets.length; i++) spreads[i]!(x, sets[i]![at] ?? null, row)
     if (ordinality) row.push(at + 1)
     return row
   }
@@ -172,7 +173,7 @@ function scanned({ calls, ordinality }: Of<'function-scan'>, env: CompileEnv): R
     const opens = compiled.map((open) => open(x))
     return () => {
       const sets = valuesOf(opens, NO_ROW)
-      return sets !== undefined && feed(longest(sets), (at) => (isBare ? [sets[0]![at]!] : rowAt(sets, at)), take)
+      return sets !== undefined && feed(longest(sets), (at) => (isBare ? [sets[0]![at]!] : rowAt(x, sets, at)), take)
     }
   }
 }
