@@ -593,6 +593,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   outlast(key: Key): Promise<unknown> | undefined {
     if (!this.#store.isBeingWritten(key, this)) return undefined
+    this.takeNumber()
     const { lockTables: locks } = this.#store
     const letGo = () => locks.rows.releaseMode(this.owner, key, ONLOOKER)
     const ended = locks.acquire(locks.rows, this.owner, key, ONLOOKER, 'wait', this.options)

@@ -75,3 +75,13 @@ test('a reader holds nothing back, and its first write comes behind what it has 
   const inOrder = 'select item, xmin = number::xid from queue order by number'
   expect(await rows(reader, inOrder)).toEqual(['cause|t', 'effect|t'])
 })
+
+test('an insert that waits before its first write has a number in pg_locks', async () => {
+  await runScript(writer, 'create table wanted (id int primary key);\nbegin;\ninsert into wanted values (1);\n')
+  const waiting = runScript(other, 'insert into wanted values (1) on conflict do nothing;\n')
+  await expect.poll(() => rows(reader, 'select count(*) from pg_locks where not granted')).toEqual(['1'])
+  const unnumbered = await rows(reader, "select count(*) from pg_locks where transactionid = '0'")
+  await runScript(writer, 'commit;\n')
+  await waiting
+  expect(unnumbered).toEqual(['0'])
+})
