@@ -75,7 +75,7 @@ function planInsert(level: Level, query: Query, modify: Modify, row: RelationRow
       ? { ...path.plan, targets: values, columns, estimate: path.plan.estimate }
       : { kind: 'project', input: path.plan, targets: values, columns, estimate: path.plan.estimate }
   const isPartitioned = row.partitioning !== undefined
-  const versions = readsVersion([modify.returning, modify.onConflict], modify.relation)
+  const versions = readsVersion([modify.returning, modify.onConflict, modify.policies ?? []], modify.relation)
   const target = layoutOf([
     ...(versions ? versionOf(modify.relation) : []),
     ...live.map((column) => varOf(modify.relation, column)),
@@ -126,13 +126,20 @@ function planChecks(level: Level, modify: Modify, row: RelationRow): ViewCheck[]
 function planPolicies(level: Level, modify: Modify, row: RelationRow): PolicyCheck[] {
   return (modify.policies ?? []).map((check) => ({
     ...check,
-    condition: level.shared.fold(overOneRow(level, check.condition, modify, row)),
+    condition: level.shared.fold(overOneRow(level, check.condition, modify, row, check.of === 'conflicting')),
   }))
 }
 
-/** Over the live columns, and behind them the oid of the table that the row lies in. */
-function overOneRow(level: Level, condition: Expression, { relation }: Modify, row: RelationRow): Expression {
-  const layout = layoutOf([...liveColumns(row).map((column) => varOf(relation, column)), tableOidOf(relation)])
+/** Over the live columns, and behind them the oid of the table that the row lies in. A conflicting row also has its version. */
+function overOneRow(
+  level: Level,
+  condition: Expression,
+  { relation }: Modify,
+  row: RelationRow,
+  hasVersion = false,
+): Expression {
+  const columns = liveColumns(row).map((column) => varOf(relation, column))
+  const layout = layoutOf([...columns, tableOidOf(relation), ...(hasVersion ? versionOf(relation) : [])])
   return level.lower(wholeRows(condition, relation, row, true), layout)
 }
 

@@ -539,11 +539,12 @@ class Conflicts {
     const place = this.#place
     const both: Value[] =
       place === undefined ? old.concat(proposed) : place.outside(old).concat(place.outside(proposed), place.table.oid)
-    if (this.#readsVersion) both.push(...this.#run.versionAt(key))
+    const version = this.#readsVersion ? this.#run.versionAt(key) : undefined
+    if (version !== undefined) both.push(...version)
     txn.noteRead(key)
     const { written } = txn
     // Before WHERE, whose functions could tell what is in the row.
-    this.#run.askPolicies?.('conflicting', old, this.#run.writer.table.oid)
+    this.#run.askPolicies?.('conflicting', old, this.#run.writer.table.oid, version)
     if (this.#where !== undefined) {
       let holds: boolean | undefined
       while ((holds = repeatable(this.#x, this.#where, both)) === undefined) yield stopOf(this.#x)

@@ -11,7 +11,7 @@ import { compileRowCondition } from './row-condition.ts'
 export type PolicyQuestion = PolicyCheck['of']
 
 /** Throws 42501, or 55000 for a view. */
-export type AskPolicies = (of: PolicyQuestion, row: Row, holder: Oid) => void
+export type AskPolicies = (of: PolicyQuestion, row: Row, holder: Oid, version?: Row) => void
 
 /** Undefined when no policy holds. */
 export function compilePolicies(
@@ -24,9 +24,9 @@ export function compilePolicies(
   return {
     bind(x) {
       const bound = compiled.map(({ check, holds }) => ({ check, holds: holds.bind(x) }))
-      return (asked, row, holder) => {
+      return (asked, row, holder, version) => {
         for (const { check, holds } of bound)
-          if (check.of === asked && !holds(row, holder)) throw violation(check, table)
+          if (check.of === asked && !holds(row, holder, version)) throw violation(check, table)
       }
     },
   }

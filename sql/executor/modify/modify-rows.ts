@@ -387,7 +387,7 @@ export class TableRun {
     const run = this.beside(table)
     const { askPolicies, checkViews } = this
     if (askPolicies !== undefined)
-      run.askPolicies ??= (of, row, holder) => askPolicies(of, outside(row as MutableRow), holder)
+      run.askPolicies ??= (of, row, holder, version) => askPolicies(of, outside(row as MutableRow), holder, version)
     if (checkViews !== undefined) run.checkViews ??= (row, holder) => checkViews(outside(row as MutableRow), holder)
     return run
   }

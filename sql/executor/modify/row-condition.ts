@@ -13,14 +13,14 @@ export function compileRowCondition(
   condition: Expression,
   table: RelationRow,
   env: CompileEnv,
-): { bind(x: Execution): (row: Row, holder: Oid) => boolean } {
+): { bind(x: Execution): (row: Row, holder: Oid, version?: Row) => boolean } {
   const live = table.columns.filter((column) => !column.dropped).length
   const predicate = compilePredicate(condition, env)
-  if (!some(condition, (e) => e.kind === 'column' && e.index === live)) return predicate
+  if (!some(condition, (e) => e.kind === 'column' && e.index >= live)) return predicate
   return {
     bind(x) {
       const holds = predicate.bind(x)
-      return (row, holder) => holds([...row.slice(0, live), holder])
+      return (row, holder, version = []) => holds([...row.slice(0, live), holder, ...version])
     },
   }
 }

@@ -28,3 +28,6 @@ insert into parts values (1, 2), (2, 1);
 create view own as select * from parts where tenant = 1;
 insert into own values (1, 1) on conflict (id) do update set tenant = 1;
 insert into own values (2, 1) on conflict (id) do update set tenant = 1;
+create view stamped as select * from parts where xmin::text <> '0' and ctid is not null and tenant = 1;
+insert into stamped values (1, 1) on conflict (id) do update set tenant = 1;
+insert into stamped values (2, 1), (3, 1) on conflict (id) do update set tenant = 1;
