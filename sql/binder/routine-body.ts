@@ -3,9 +3,9 @@ import type { Node } from '@pgsql/types'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { SYSTEM_PATH } from '../catalog/names.ts'
 import { systemScope } from '../catalog/print/deparse.ts'
+import { operatorsIn } from '../catalog/print/hidden-operators.ts'
 import { bodyText, isPrintable, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
-import { nodesOf } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import type { BindContext } from './context.ts'
 
@@ -33,7 +33,7 @@ export function bodyStatements(body: string): Body {
 }
 
 export const statementsOf = (reader: BodyReader, catalog: Catalog, row: FunctionRow): Body =>
-  bodyStatements(isStandard(row) ? bodyText(systemScope(catalog), row) : reader.ofBody(row))
+  bodyStatements(isStandard(row) ? bodyText({ ...systemScope(catalog), ...lookupsIn(row) }, row) : reader.ofBody(row))
 
 /** RETURN e is SELECT e; BEGIN ATOMIC … END is a list in a list. */
 export function standardBody(node: Node): readonly Node[] {
@@ -49,10 +49,7 @@ export function standardBody(node: Node): readonly Node[] {
 /** A body that is printed from its trees is read with the path that it was printed for: nothing in the caller's may stand in. */
 export function lookupsIn({ statements }: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators'>> {
   if (statements?.every(isPrintable) !== true) return {}
-  const operators = nodesOf(statements).flatMap((node) =>
-    'operators' in node ? node.operators : 'operator' in node ? (node.operator ?? []) : [],
-  )
-  return { searchPath: SYSTEM_PATH, knownOperators: new Set(operators) }
+  return { searchPath: SYSTEM_PATH, knownOperators: operatorsIn(statements) }
 }
 
 export const namesIn = (row: FunctionRow): NonNullable<BindContext['routine']> => ({

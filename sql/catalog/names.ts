@@ -13,6 +13,8 @@ import type { Catalog, CollationRow, FunctionRow, OperatorRow, RelationRow, Type
 export interface NameScope {
   readonly catalog: Catalog
   readonly searchPath: readonly Oid[]
+  /** Whoever reads the text finds these also off the path. */
+  readonly knownOperators?: ReadonlySet<Oid>
   /** How constants are written for a session. Absent for text that is kept or compared: then as by default. */
   readonly shownWith?: Settings
 }

@@ -112,3 +112,28 @@ test.each(['invoker', 'definer'])(
     expect(await run("set search_path = ''", 'select public.g()')).toEqual(['g', 't'])
   },
 )
+
+test.each(["nullif(c, '') = x", '(a, c) > (1, x)'])('a standard body uses its index: %s', async (condition) => {
+  await run(
+    "create index on t (nullif(c, ''))",
+    'create index on t (a, c)',
+    `create function f(x citext) returns setof int stable begin atomic select a from t where ${condition}; end`,
+    'set enable_seqscan = off',
+  )
+  const plan = (await run("explain select * from f('a')")).join()
+  expect(plan).toContain('Index Cond')
+  expect(plan).not.toContain('ARRAY')
+})
+
+test('checks follow a change of type while their operator is off the path', async () => {
+  await run(
+    "create table u (c citext check (c is distinct from 'q'), n int, check (nullif(c, 'a') is null or n > 0))",
+    'create type pair as (c citext, n int)',
+    "create domain checked pair check ((value).c is distinct from 'q')",
+    "set search_path = ''",
+    'alter table public.u alter n type bigint',
+    "insert into public.u values ('A', 0)",
+    'alter table public.u alter c type text using lower(c)',
+    'alter type public.pair alter attribute c type text',
+  )
+})

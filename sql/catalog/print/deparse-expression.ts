@@ -163,7 +163,7 @@ export function printExpression(p: Printer, bound: Expression, implicit: boolean
       if (e.type !== OID.record) p.text += `::${formatType(p.scope, e.type, -1)}`
       return
     case 'row-compare':
-      printList(p, '(ROW(', e.left, `) ${operatorName(p, e.operators[0]!)} ROW(`, printItem)
+      printList(p, '(ROW(', e.left, `) ${rowOperatorName(p, e.operators)} ROW(`, printItem)
       printList(p, '', e.right, '))', printItem)
       return
     case 'field': {

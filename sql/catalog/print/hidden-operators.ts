@@ -6,12 +6,21 @@
  */
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
+import { nodesOf } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { type NameScope, operatorVisible } from '../names.ts'
 
 const ARRAYS_EQUAL = { operator: oid(1070), function: oid(744) }
 const ARRAY_OPERATORS = { '<': oid(1072), '>': oid(1073), '<=': oid(1074), '>=': oid(1075) }
 const FIRST: Expression = { kind: 'const', value: 1, type: OID.int4, typmod: -1 }
+
+/** The `knownOperators` for a tree that is printed only to be bound again. Arrays would match no index, and follow no change of type. */
+export const operatorsIn = (tree: unknown): ReadonlySet<Oid> =>
+  new Set(
+    nodesOf(tree).flatMap((node) =>
+      'operators' in node ? node.operators : 'operator' in node ? (node.operator ?? []) : [],
+    ),
+  )
 
 /** What is to be printed for this node: itself, unless the search path hides its operator. */
 export function withoutHiddenOperator(scope: NameScope, e: Expression): Expression {
@@ -50,7 +59,7 @@ function rowsOfArrays(scope: NameScope, e: Extract<Expression, { kind: 'row-comp
 function isHidden(scope: NameScope, operator: Oid): boolean {
   const { catalog } = scope
   const row = catalog.operator(operator)
-  if (row === undefined || operatorVisible(scope, row)) return false
+  if (row === undefined || operatorVisible(scope, row) || scope.knownOperators?.has(operator)) return false
   if (row.left !== row.right || !catalog.typeRow(row.left)?.array) return false
   const own = catalog.defaultOpclass('btree', row.left)
   return own !== undefined && own.family === catalog.btreeStrategy(operator)?.family

@@ -7,6 +7,7 @@ import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { expressionText } from '../../catalog/print/deparse.ts'
+import { operatorsIn } from '../../catalog/print/hidden-operators.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
 import { domainDefault, hasDomainRules } from '../../catalog/types/domains.ts'
 import { compileEnv } from '../../executor/executor.ts'
@@ -556,11 +557,12 @@ function rebound(
   e: Expression,
   condition?: 'CHECK' | 'WHERE',
 ): Expression {
-  const text = expressionText({ catalog: ddl.editor, searchPath: ddl.session.searchPath }, e, before)
+  const knownOperators = operatorsIn(e)
+  const text = expressionText({ catalog: ddl.editor, searchPath: ddl.session.searchPath, knownOperators }, e, before)
   const node = parseOne(`SELECT ${text}`)
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)
-  const b = bindContext(ddl.session, text, [], true)
+  const b = { ...bindContext(ddl.session, text, [], true), knownOperators }
   if (condition !== undefined) return bindTableCondition(b, after, target.ResTarget.val!, 'check', condition)
   return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
 }

@@ -18,6 +18,7 @@ import {
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import { expressionText } from '../../catalog/print/deparse.ts'
+import { operatorsIn } from '../../catalog/print/hidden-operators.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite, some } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
@@ -314,7 +315,7 @@ export function rebindDomainChecks(ddl: Ddl, rowType: Oid): void {
   for (const domain of [...editor.ownAll('type')])
     for (const rule of domain.domain?.checks ?? []) {
       if (!some(rule.check, isField)) continue
-      const b = binder(ddl)
+      const b = { ...binder(ddl), knownOperators: operatorsIn(rule.check) }
       const select = parseOne(`SELECT WHERE ${expressionText(b, rule.check, undefined)}`) as { SelectStmt: SelectStmt }
       const check = bindTableCondition(b, valueColumn(ddl, domain), select.SelectStmt.whereClause!, 'check', 'CHECK')
       replaceCheck(ddl, editor.typeRow(domain.oid)!, { ...rule, check })
