@@ -259,7 +259,7 @@ export type Reader = Pick<
 >
 
 export interface Txn {
-  /** Tells it from the others of this process. */
+  /** Tells it from the others since the store was opened. */
   readonly id: TxnId
   /**
    * What rows and clients know it by, from its first write or row lock on. Programs sort events by it, and wait for the lowest one

@@ -75,8 +75,6 @@ const BUFFERS_KEPT = 64
 /** Unversioned state that no commit took along is written after so long. */
 const STATE_DELAY_MS = 20
 
-let begunCount = 0
-
 /** The kv; transactions reach their surroundings through it. */
 export class LocalKv implements Kv {
   readonly engine: Engine
@@ -103,6 +101,7 @@ export class LocalKv implements Kv {
   /** What was visible when a lock was last given up that writers of a table have to wait for. */
   writersExcludedUntil = 0
   #flushScheduled = false
+  #begun = 0
 
   constructor(engine: Engine, range: Range, cuts: LocalCuts, options: KvOptions) {
     const { clock, txnBytesMax = TXN_BYTES_MAX, backgroundFailed = rethrow, memoryLeft = unlimited } = options
@@ -149,7 +148,7 @@ export class LocalKv implements Kv {
 
   begun(txn: KvTxn): TxnId {
     this.#active.add(txn)
-    return txnId(++begunCount)
+    return txnId(++this.#begun)
   }
 
   ended(txn: KvTxn): void {
