@@ -32,3 +32,8 @@ test.each([
 ])('a column definition list refuses %s as %s', async (value, type, code) => {
   expect(await db.ask(`SELECT * FROM unnest(ARRAY[ROW(${value})]) AS (a ${type})`)).toContain(code)
 })
+
+test.each([3, 30_000])('a field has the type of the first arm of its union, of %i rows', async (count) => {
+  const rows = `SELECT ROW('a'::text) AS x UNION ALL SELECT ROW(n) FROM generate_series(1, ${count}) n`
+  expect(await db.ask(`SELECT min(length((x).f1)), min((x).f1) FROM (${rows}) s`)).toBe('1|1\nSELECT 1')
+})

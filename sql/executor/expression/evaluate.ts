@@ -28,6 +28,7 @@ import { bindNullSafe, type Callable, callSite, siteOfCall } from './functions.t
 import {
   convertIo,
   fetchSubscript,
+  fieldAs,
   fieldOf,
   greatest,
   KEY_SUBSCRIPTS,
@@ -153,6 +154,7 @@ function walk(e: Expression, w: Walk): Value {
     case 'row-compare':
       return walkRowCompare(e, w)
     case 'field':
+      if (e.arg.type === OID.record) return fieldAs(w.x, walk(e.arg, w), e.index, { type: e.type, typmod: -1 })
       return fieldOf(walk(e.arg, w), e.index)
     case 'subscript':
       return walkSubscript(e, w)

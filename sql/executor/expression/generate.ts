@@ -57,6 +57,7 @@ type Of<K extends Expression['kind']> = Extract<Expression, { kind: K }>
 const CALLED = {
   convertIo: runtime.convertIo,
   fetchSubscript: runtime.fetchSubscript,
+  fieldAs: runtime.fieldAs,
   fieldOf: runtime.fieldOf,
   greatest: runtime.greatest,
   makeArray: runtime.makeArray,
@@ -263,6 +264,12 @@ export class CodeWriter {
       case 'row-compare':
         return this.#rowCompare(e)
       case 'field':
+        if (e.arg.type === OID.record) {
+          const wanted = this.bind({ type: e.type, typmod: -1 })
+          return this.#let(
+            `${this.#runtime('fieldAs')}(${this.#onceAnExecution('x')}, ${this.value(e.arg)}, ${e.index}, ${wanted})`,
+          )
+        }
         return this.#let(`${this.#runtime('fieldOf')}(${this.value(e.arg)}, ${e.index})`)
       case 'subscript':
         return this.#subscript(e)

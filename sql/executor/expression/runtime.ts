@@ -4,7 +4,7 @@
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { SqlValueOp } from '../../plan/expression.ts'
+import type { Expression, SqlValueOp } from '../../plan/expression.ts'
 import { DIMENSIONS_MAX, EMPTY_ARRAY, tooManyDimensions } from '../../types/array/shape.ts'
 import { assignSlice, assignSubscript, type SliceBound, slice, subscript } from '../../types/array/subscript.ts'
 import { Calls, NAMING_TYPES, type Retry } from '../../types/calls.ts'
@@ -17,6 +17,7 @@ import { assignJsonbSubscript } from '../../types/json/change.ts'
 import { OID } from '../../types/oids.ts'
 import type { Type, TypeContext } from '../../types/type.ts'
 import { ArrayValue, type Jsonb, RecordValue, type Value } from '../../types/value.ts'
+import type { Execution } from '../operator.ts'
 import type { Callable } from './functions.ts'
 
 export const asArray = (value: Value): ArrayValue => {
@@ -71,6 +72,21 @@ export function fieldOf(value: Value, index: number): Value {
   if (value === null) return null
   if (value instanceof RecordValue) return value.values[index] ?? null
   throw sqlError('42809', 'record expected')
+}
+
+/** Of a record without a named type, which may hold anything. A field of another type is read from its text; PostgreSQL refuses it. */
+export function fieldAs(
+  x: Execution,
+  record: Value,
+  index: number,
+  { type, typmod }: Pick<Expression, 'type' | 'typmod'>,
+): Value {
+  const value = fieldOf(record, index)
+  if (value === null) return null
+  const found = (record as RecordValue).types[index] ?? type
+  if (typmod < 0 && (found === type || x.catalog.cast(found, type)?.method === 'b')) return value
+  const { context } = x
+  return context.type(type).input(context.type(found).output(value, context), typmod, context)
 }
 
 export function convertIo(

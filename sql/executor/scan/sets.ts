@@ -11,6 +11,7 @@ import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import { compileRow, compileValue } from '../expression/compile.ts'
 import { type CallSite, callInfo, isBuiltIn, notImplemented, siteOfCall } from '../expression/functions.ts'
+import { fieldAs } from '../expression/runtime.ts'
 import type { Execution, MutableRow } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
 
@@ -110,20 +111,6 @@ export function compileSpread(
       else row.push(isChecked ? (value.values[i] ?? null) : fieldAs(x, value, i, columns[i]!))
     }
   }
-}
-
-/** A record's field as a value of the column. One of another type is read from its text, where PostgreSQL refuses it. */
-function fieldAs(
-  { catalog, context }: Execution,
-  record: RecordValue,
-  at: number,
-  { type, typmod }: Columns[number],
-): Value {
-  const value = record.values[at] ?? null
-  if (value === null) return null
-  const found = record.types[at]!
-  if (typmod < 0 && (found === type || catalog.cast(found, type)?.method === 'b')) return value
-  return context.type(type).input(context.type(found).output(value, context), typmod, context)
 }
 
 /**
