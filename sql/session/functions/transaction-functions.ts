@@ -76,7 +76,11 @@ export const TRANSACTION_FUNCTIONS: FunctionTable = {
   pg_current_snapshot: ofSession(currentSnapshot),
   pg_xact_status: ofSession(outcome),
   xid_age: ofSession((session, id: number) =>
-    id < FIRST_NORMAL ? AGE_MAX : id === FROZEN ? 0 : ((assignedId(session) ?? session.server.kv.lastTxnId) - id) | 0,
+    id < FIRST_NORMAL
+      ? AGE_MAX
+      : id === FROZEN
+        ? 0
+        : ((assignedId(session) ?? session.server.kv.lastTxnId + 1) - id) | 0,
   ),
   // There are no multixacts: the next one is the first.
   mxid_age: ofSession((_, id: number) => (id === 0 ? AGE_MAX : (1 - id) | 0)),
