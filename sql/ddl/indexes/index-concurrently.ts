@@ -24,6 +24,7 @@ import { addMissing, catchUp, clearEntries } from '../../executor/modify/index-c
 import type { Pause } from '../../executor/operator.ts'
 import { asOwner } from '../../routines/rights.ts'
 import type { Backend } from '../../session/backend.ts'
+import { clockMicros } from '../../session/call-context.ts'
 import { sqlError } from '../../types/error.ts'
 import { beginDdl, current, type Ddl, isUpgraded, lockRelation, update } from '../context.ts'
 import { chooseRelationName } from '../names.ts'
@@ -32,8 +33,8 @@ import { removeStorage } from '../tables/storage.ts'
 import { asReindexed } from './index-make.ts'
 import { followingGraph } from './vector-build.ts'
 
-/** Milliseconds between looks at what others are doing. */
-const LOOK_MS = 5
+/** Milliseconds between looks at what others are doing: a share of the time so far, for a look goes through all locks. */
+const LOOK_MS = { least: 5, share: 0.02, most: 200 }
 
 /** Keeps other statements that change the table away, until `work` is done, whatever transactions it has. */
 export async function holdingTable<T>(session: Backend, table: Oid, work: () => Promise<T>): Promise<T> {
@@ -353,6 +354,8 @@ const lockDeadline = ({ settings }: Backend): number =>
 const lockTimedOut = () => sqlError('55P03', 'canceling statement due to lock timeout')
 
 async function nextLook(session: Backend): Promise<void> {
-  await session.waits.interruptible(new Promise((resolve) => setTimeout(resolve, LOOK_MS)), 'Lock')
+  const sinceMs = (clockMicros() - session.queryStart) / 1000
+  const ms = Math.min(LOOK_MS.most, Math.max(LOOK_MS.least, sinceMs * LOOK_MS.share))
+  await session.waits.interruptible(new Promise((resolve) => setTimeout(resolve, ms)), 'Lock')
   session.checkInterrupts()
 }
