@@ -1,15 +1,18 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
 
+import { Stream } from 'node:stream'
 import pg from 'pg'
 import { HOLDS } from '../../sql/session/session.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { settingDefinition } from '../../sql/session/settings/definitions.ts'
+import { notSupported } from '../../sql/types/error.ts'
 import { DOOR_PORT } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
 import { DirectCall } from './direct.ts'
 import { LocalConnection, TRANSACTION } from './local-connection.ts'
 import { withVectors } from './parameters.ts'
 import type { Place } from './place.ts'
+import { reported } from './reported.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 import { parsersFor } from './values.ts'
 
@@ -22,6 +25,14 @@ const sessionOptions = (settings: DatabaseOptions['settings']): string[] =>
       ([name]) => name !== MOVED_TO && (settingDefinition(name)?.context ?? (name.includes('.') && 'user')) === 'user',
     )
     .map(([name, value]) => `-c ${`${name}=${value}`.replace(/[\s\\]/g, '\\$&')}`)
+
+/** pg-copy-streams reads and writes the socket itself. Once it had begun without one, the client would answer nothing more. */
+function queryWithoutSocket(this: Client, ...args: unknown[]): unknown {
+  const [query] = args
+  if (query instanceof Stream && 'text' in query && /^\s*copy\b/i.test(String(query.text)))
+    throw reported(notSupported('pg-copy-streams in the process that has the store'), 'ERROR')
+  return Reflect.apply(pg.Client.prototype.query, this, args)
+}
 
 export class Client extends pg.Client implements Target {
   /** Set by the pool. */
@@ -72,7 +83,7 @@ export class Client extends pg.Client implements Target {
     const way = await this.#place.find()
     if ('store' in way) {
       this.#local = new LocalConnection(way.store.database)
-      Object.assign(this, { connection: this.#local })
+      Object.assign(this, { connection: this.#local, query: queryWithoutSocket })
     } else {
       this.host = way.socket
       // The store was opened with another's settings.

@@ -275,6 +275,8 @@ export class LocalConnection extends EventEmitter implements Sink {
     if (this.#session === undefined) return
     // The session has put its transaction in order where the error is its own.
     if (!(error instanceof SqlError)) this.#session.fail()
+    // pg-cursor answers the error with a sync, and listens for that one's answer only when the program closes it.
+    if (!isBarrier && !this.#queue.some((work) => work.isBarrier)) this.#add(true, () => nextTurn())
     this.#tell('errorMessage', reported(error, 'ERROR'))
     if (isBarrier) this.#ready()
     else this.#isSkipping = true
