@@ -93,7 +93,7 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     charset: 'ascii',
     // The text stays in memory. Names are kept, for stack traces.
     minifyWhitespace: true,
-    lineLimit: 200,
+    lineLimit: 1000,
     external: APART,
     banner: {
       js: `${isWrapped ? OPENING : isOurs ? STRICT : ''}

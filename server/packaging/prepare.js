@@ -89,7 +89,7 @@ function packSources() {
   try {
     layOutSources(folder)
     const file = join(BUILT, 'addon-sources.tar.gz')
-    execFileSync('tar', ['-czf', `${file}.new`, '-C', folder, '.'])
+    execFileSync('tar', ['-I', 'gzip -9', '-cf', `${file}.new`, '-C', folder, '.'])
     renameSync(`${file}.new`, file)
   } finally {
     rmSync(folder, { recursive: true, force: true })
