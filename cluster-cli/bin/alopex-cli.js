@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { keepCode, load } from '../../server/bin/run.js'
 
-const { main } = await load('cluster-cli/alopex-cli.ts')
+const { alopexCli } = await load('cluster-cli/programs.ts')
+const { main } = await alopexCli()
 await main(process.argv.slice(2))
 keepCode()

@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 import { keepCode, load } from '../../server/bin/run.js'
 
-const { main } = await load('cluster-cli/alopex-cluster.ts')
+const { alopexCluster } = await load('cluster-cli/programs.ts')
+const { main } = await alopexCluster()
 const server = await main(process.argv.slice(2))
 keepCode()
 if (server !== undefined) {

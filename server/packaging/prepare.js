@@ -12,7 +12,6 @@
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
 import { basename, dirname, join } from 'node:path'
 import { builtScript, writeWhole } from '../bin/script-file.cjs'
@@ -21,7 +20,7 @@ import { describe } from './describe.js'
 import { joined, LATE } from './join.js'
 
 const BUILT = join(ROOT, 'server', 'built')
-const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'server/cluster/far/thread.ts', 'cluster-cli/alopex-cli.ts', 'cluster-cli/alopex-cluster.ts']
+const PROGRAMS = ['server/main.ts', 'server/threads/thread.ts', 'server/cluster/far/thread.ts', 'cluster-cli/programs.ts']
 const ENGINE = 'server/library/alopex.ts'
 /** The package's doors. CommonJS: `import` takes it too, names and all. */
 const LIBRARIES = [ENGINE, 'replication/replication.ts', 'server/sync/sync.ts']
@@ -104,8 +103,18 @@ function copyAddons() {
   }
 }
 
+/** What an earlier state of the checkout has built would be packed too. */
+function dropFormerScripts() {
+  const wanted = [ENGINE, ...PROGRAMS].map(builtScript)
+  for (const name of readdirSync(BUILT)) {
+    const script = join(BUILT, basename(name, '.code'))
+    if (script.endsWith('-ts.cjs') && !wanted.includes(script)) rmSync(join(BUILT, name), { force: true })
+  }
+}
+
 mkdirSync(BUILT, { recursive: true })
 writeFileSync(join(BUILT, 'licences.txt'), licences(await joinPrograms(await joinLibraries())))
+dropFormerScripts()
 packSources()
 dropOutdated()
 copyAddons()
