@@ -18,6 +18,8 @@ import { quoteAs } from '../types/text/quote.ts'
 const SHARE_MS = 0.15
 /** What it keeps when nobody waits: timers and cancels come in between. Also the longest share. */
 const SLICE_MS = 2
+/** Enough for a function of a few statements, also before V8 has compiled it. */
+const PROLONGED_MS = 10
 /** Work a turn of the event loop does for long statements when each of them is due more than a slice. */
 const TURN_MS = 5
 /** Others are due at most so many times what the long statements had: these are not to starve beside a hundred clients. */
@@ -132,6 +134,11 @@ export function startSlice(now = performance.now()): void {
   shareEnds = now + share
   sliceEnds = now + SLICE_MS
   callsLeft = stride = 1
+}
+
+/** The running statement is not to be overtaken in what it does next. Asking again within the slice gives no more. */
+export function prolongSlice(): void {
+  shareEnds = sliceEnds = sliceBegan + PROLONGED_MS
 }
 
 export function sliceOver(): boolean {

@@ -4,6 +4,7 @@ import {
   type Account,
   isAlone,
   nextSlice,
+  prolongSlice,
   sliceOver,
   startSlice,
   startStatement,
@@ -120,4 +121,15 @@ test('beside clients that always ask, a long statement keeps a third of the time
   await running
   expect(short / long).toBeGreaterThan(1.5)
   expect(short / long).toBeLessThan(3)
+})
+
+test('a prolonged slice outlasts those who wait, and ends however often that is asked for', () => {
+  watchArrivals(() => true)
+  const began = now
+  startStatement(now, {})
+  do {
+    prolongSlice()
+    now += STEP_MS
+  } while (!sliceOver() && now < began + 100)
+  expect(now - began).toBeCloseTo(10, 0)
 })

@@ -11,6 +11,7 @@ import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Int64, Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
+import { prolongSlice } from '../scheduler.ts'
 import { readCommit } from '../sqlstate-of.ts'
 import { ofSession } from './session-function.ts'
 
@@ -19,8 +20,11 @@ const told = new WeakSet<Txn>()
 function transactionId(session: Backend): Int64 {
   const txn = session.transaction.ensure()
   const number = txn.takeNumber()
-  if (!told.has(txn) && !session.server.isSnapshot) session.kv.reserveTxnIds()
+  if (told.has(txn)) return number
+  if (!session.server.isSnapshot) session.kv.reserveTxnIds()
   told.add(txn)
+  // Event stores draw from a sequence next, and count on both numbers rising together. In PostgreSQL they mostly do.
+  prolongSlice()
   return number
 }
 
