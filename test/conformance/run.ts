@@ -305,7 +305,10 @@ const SUITES: Readonly<Record<string, { readonly title: string; run(ask: Ask): P
   },
   pgvector: { title: "pgvector's scripts", run: pgvector },
   sqllogictest: { title: "A sample of SQLite's logic tests", run: sqllogictest },
-  statements: { title: 'What psql, pg_dump and pgbench send', run: statements },
+  statements: {
+    title: 'What psql, pg_dump and pgbench send. A listing fails if it has further rows, such as the vector types',
+    run: statements,
+  },
   isolation: {
     title: "PostgreSQL 15's isolation specs, without what needs features that are answered with 0A000, or TOAST tables",
     run: isolation,

@@ -1,6 +1,6 @@
 /**
  * What passed and what once passed. `passing/SUITE.txt` lists, a line a file, the numbers of the blocks that passed when it
- * was last written; it may only grow. SCORES.md shows the counts.
+ * was last written; a run only adds to it. SCORES.md shows the counts.
  */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import type { Grade } from './blocks.ts'
