@@ -133,7 +133,9 @@ function print(node: PathNode, brackets: boolean): string {
     case 'path': {
       const number = node.head.kind === 'literal' && typeof node.head.value === 'object' && node.head.value !== null
       const head = print(node.head, true)
-      return (number ? `(${head})` : head) + node.steps.map(printStep).join('')
+      // PostgreSQL leaves these bare, and cannot read that again.
+      const isBare = node.head.kind === 'exists' || node.head.kind === 'not' || node.head.kind === 'unknown'
+      return (number || isBare ? `(${head})` : head) + node.steps.map(printStep).join('')
     }
     case 'arithmetic':
     case 'compare':
