@@ -100,7 +100,7 @@ export function bindCall(b: BindContext, scope: Scope, node: FuncCall, bound?: r
 
   // A type's name as a function is a cast, unless a function takes just this type (func_get_detail).
   if (plain && args.length === 1 && (match.kind !== 'found' || !isExact(b, match.row.oid, types))) {
-    const cast = castCall(b, schema, name, args[0]!, match.kind === 'found')
+    const cast = castCall(b, schema, name, args[0]!, match.kind === 'found' ? match.row.argTypes[0] : undefined)
     if (cast !== undefined) return cast
   }
   if (match.kind !== 'found') {
@@ -221,20 +221,23 @@ const isExact = (b: BindContext, fn: Oid, types: readonly Oid[]): boolean =>
 
 /**
  * The cast that `name(arg)` means when the name is a type's; undefined when there is no such type or conversion.
- * `hasFunction`: a function of that name takes the argument too, and goes before a cast that calls one.
+ * `taken`: as this type a function of that name takes the argument too, and goes before a cast that calls one.
  */
 function castCall(
   b: BindContext,
   schema: string | undefined,
   name: string,
   arg: Expression,
-  hasFunction = false,
+  taken?: Oid,
 ): Expression | undefined {
   const type = typeForCall(b, schema, name)
   if (type === undefined || type.kind === 'c') return undefined
+  // `date($1)` takes a timestamptz. Where the function would not take the type's own values, it stays the cast that it has been here.
+  const isOpen = arg.kind === 'param' && arg.type === OID.unknown && type.category !== 'S'
+  if (isOpen && taken !== undefined && findPathway(b, taken, type.oid, 'implicit').kind !== 'none') return undefined
   if (arg.type !== OID.unknown) {
     const way = findPathway(b, type.oid, arg.type, 'explicit').kind
-    if (way === 'none' || way === 'array' || (way === 'function' && hasFunction)) return undefined
+    if (way === 'none' || way === 'array' || (way === 'function' && taken !== undefined)) return undefined
     const composite = arg.type === OID.record || b.catalog.typeRow(arg.type)?.kind === 'c'
     if (way === 'io' && composite && type.category === 'S') return undefined
   }

@@ -41,3 +41,8 @@ execute graded;
 alter type grade rename value 'b' to 'a';
 execute graded;
 select 'a'::grade, 'z'::grade > 'a';
+-- A type's name before a parameter is a function where one fits.
+set timezone = 'UTC';
+prepare day_of as select date($1), text($2);
+execute day_of('2020-01-02 23:30-05', 'a');
+select parameter_types from pg_prepared_statements where name = 'day_of';
