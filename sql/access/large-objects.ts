@@ -70,7 +70,7 @@ function pageOf(txn: Txn, database: Oid, object: number, page: number): Buffer |
   return found === undefined ? undefined : found.buffer.subarray(found.start, found.end)
 }
 
-/** At most `length` bytes from `offset` on. */
+/** At most `length` bytes from `offset` on, as they were when the transaction had `written` so far. */
 export function readBytes(
   txn: Txn,
   database: Oid,
@@ -78,13 +78,14 @@ export function readBytes(
   row: LargeObject,
   offset: number,
   length: number,
+  written?: number,
 ): Uint8Array {
   const end = Math.min(row.length, offset + length)
   const out = new Uint8Array(Math.max(0, end - offset))
   if (out.length === 0) return out
   const span = pagesBetween(database, object, Math.floor(offset / PAGE_BYTES), Math.ceil(end / PAGE_BYTES))
   const numberPlace = indexPrefix(database, STORAGE, PAGES).length + NUMBER_BYTES
-  for (const [key, page] of rows(txn.scanSeen(span))) {
+  for (const [key, page] of rows(txn.scanSeen(span, written))) {
     const start = numberAt(key, numberPlace) * PAGE_BYTES
     const wanted = page.subarray(Math.max(0, offset - start), Math.max(0, end - start))
     out.set(wanted, Math.max(0, start - offset))

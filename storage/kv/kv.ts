@@ -372,8 +372,8 @@ export interface Txn {
   scanNewest(span: Span): Scanner
   /** The state that `scanNewest` would read now. Within the statement, `getNewest` can go on reading `at` it. */
   readonly newest: Timestamp
-  /** As `scan`, with what `hideWrites` hides. No read that SERIALIZABLE knows of. */
-  scanSeen(span: Span): Scanner
+  /** As `scan`, with its own writes up to `written`, or all, whatever `hideWrites` hides. No read that SERIALIZABLE knows of. */
+  scanSeen(span: Span, written?: number): Scanner
   /** True when some committed key or own write lies in the span, whatever the snapshot (bulk uniqueness check). */
   anyIn(span: Span): boolean
 

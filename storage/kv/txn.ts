@@ -423,8 +423,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return this.#scan({ from, to, at: this.#store.range.visible }, undefined, false)
   }
 
-  scanSeen({ from, to }: Span): Scanner {
-    return this.#scan({ from, to, at: this.snapshot }, undefined, false)
+  scanSeen({ from, to }: Span, written?: number): Scanner {
+    return this.#scan({ from, to, at: this.snapshot }, written, false)
   }
 
   #hasEntries(): boolean {

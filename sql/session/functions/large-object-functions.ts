@@ -39,8 +39,14 @@ interface Opened {
   readonly mode: number
   readonly sequence: number
   at: number
-  /** Of one that only reads: others' later changes stay out, or its pieces would be of several versions. */
-  view: ReadView | undefined
+  readonly frozen: Frozen | undefined
+}
+
+/** Of one that only reads: later changes stay out, its own transaction's too, or its pieces would be of several versions. */
+interface Frozen {
+  readonly row: LargeObject
+  readonly written: number
+  view: ReadView
 }
 
 class OpenObjects implements Marked {
@@ -57,10 +63,10 @@ class OpenObjects implements Marked {
       if (each !== undefined && each.sequence > mark) this.#opened[number] = undefined
     })
   }
-  open(object: number, mode: number, view: ReadView | undefined): number {
+  open(object: number, mode: number, frozen: Frozen | undefined): number {
     const free = this.#opened.indexOf(undefined)
     const number = free < 0 ? this.#opened.length : free
-    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, view }
+    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, frozen }
     return number
   }
   get(number: number): Opened {
@@ -138,29 +144,28 @@ function open(session: Backend, object: number, mode: number): number {
     if (!session.transaction.readOnly) lockObject(session, object)
   }
   requireRight(session, object, row, 'r')
-  return openedBy(session).open(
-    object,
-    mode,
-    (mode & WRITE) === 0 ? session.transaction.ensure().switchView() : undefined,
-  )
+  const txn = session.transaction.ensure()
+  const frozen = (mode & WRITE) === 0 ? { row, written: txn.written, view: txn.switchView() } : undefined
+  return openedBy(session).open(object, mode, frozen)
 }
 
 function close(session: Backend, number: number): number {
-  const { view } = openedBy(session).get(number)
+  const { frozen } = openedBy(session).get(number)
   const txn = session.transaction.ensure()
   // Entering a view and leaving it releases its snapshot.
-  if (view !== undefined) txn.returnTo(txn.switchView(view))
+  if (frozen !== undefined) txn.returnTo(txn.switchView(frozen.view))
   openedBy(session).close(number)
   return 0
 }
 
-function asOpened<T>(session: Backend, opened: Opened, work: (row: LargeObject) => T): T {
+function asOpened<T>(session: Backend, { object, frozen }: Opened, work: (row: LargeObject) => T): T {
+  if (frozen === undefined) return work(requireObject(session, object))
   const txn = session.transaction.ensure()
-  const now = opened.view && txn.switchView(opened.view)
+  const now = txn.switchView(frozen.view)
   try {
-    return work(requireObject(session, opened.object))
+    return work(frozen.row)
   } finally {
-    opened.view = now && txn.switchView(now)
+    frozen.view = txn.switchView(now)
   }
 }
 
@@ -168,7 +173,7 @@ function read(session: Backend, number: number, length: number): Uint8Array {
   const opened = openedBy(session).get(number)
   const txn = session.transaction.ensure()
   const bytes = asOpened(session, opened, (row) =>
-    readBytes(txn, session.databaseOid, opened.object, row, opened.at, Math.max(0, length)),
+    readBytes(txn, session.databaseOid, opened.object, row, opened.at, Math.max(0, length), opened.frozen?.written),
   )
   opened.at += bytes.length
   return bytes
