@@ -6,7 +6,7 @@ import type { RowStore } from '../executor/memory/row-store.ts'
 import type { Execution, Instruments, MutableRow, Steps } from '../executor/operator.ts'
 import type { SqlError } from '../types/error.ts'
 import type { Value } from '../types/value.ts'
-import type { Field, Format } from './session.ts'
+import type { Field, Format, MaybePromise } from './session.ts'
 import type { PreparedQuery, Statement } from './statement.ts'
 
 /** A table whose rows' keys a cursor gives, and in which column. */
@@ -31,6 +31,8 @@ export interface Portal {
   pendingAt: number
   /** All rows are taken; a further Execute gives none. */
   done: boolean
+  /** It has a name, and its plan is running: the functions that it calls can neither read nor close it. */
+  isActive?: boolean
   /** Rows given so far. */
   sent: number
   /** Of a suspended one: the rows that it will go on with, since another statement has run. */
@@ -66,6 +68,20 @@ export const newPortal = (
   sent: 0,
   cursor: undefined,
 })
+
+export function whileActive<T>(portal: Portal, run: () => MaybePromise<T>): MaybePromise<T> {
+  const end = (): void => {
+    portal.isActive = false
+  }
+  let result: MaybePromise<T> | undefined
+  portal.isActive = true
+  try {
+    result = run()
+    return result instanceof Promise ? result.finally(end) : result
+  } finally {
+    if (!(result instanceof Promise)) end()
+  }
+}
 
 export function commandTag({ prepared }: Portal, count: number): string {
   const { command } = prepared!.planned

@@ -36,7 +36,7 @@ import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
 import { currentRow } from './current-row.ts'
 import { PointExecution, type PointRead } from './point.ts'
-import { commandTag, newPortal, type Portal } from './portal.ts'
+import { commandTag, newPortal, type Portal, whileActive } from './portal.ts'
 import type { Runs } from './runs.ts'
 import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
@@ -323,6 +323,11 @@ export class Runner implements Runs {
   }
 
   runPortal(portal: Portal, maxRows: number, sink: Sink, announce = false): MaybePromise<string | undefined> {
+    if (portal.name === '') return this.#runPortal(portal, maxRows, sink, announce)
+    return whileActive(portal, this.#runPortal.bind(this, portal, maxRows, sink, announce))
+  }
+
+  #runPortal(portal: Portal, maxRows: number, sink: Sink, announce: boolean): MaybePromise<string | undefined> {
     if (portal.execution !== undefined || portal.done) return this.#rows(portal, maxRows, sink)
     return this.#whenLocked(portal, announce, () => {
       refuseFailed(portal.prepared!)

@@ -3,10 +3,10 @@
  * and FETCH, MOVE and CLOSE use as those of SQL. A cursor that is declared with its query is opened with that.
  */
 import type { FetchStmt, Node } from '@pgsql/types'
-import type { Portals } from '../../session/portal.ts'
+import type { Portal, Portals } from '../../session/portal.ts'
 import { selectInto } from '../../session/select-into.ts'
 import { makeStatement, type Statement as Prepared } from '../../session/statement.ts'
-import { closeCursor, declareOverRows, nextAtHand } from '../../session/utilities/cursors.ts'
+import { closeByName, closeCursor, declareOverRows, nextAtHand } from '../../session/utilities/cursors.ts'
 import { utilityFor } from '../../session/utility.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -47,9 +47,7 @@ export function compileCursor(c: Compiler, statement: StatementOf<'open' | 'fetc
       c.place(statement.line, 'at CLOSE')
       const variable = cursorVariable(c, statement.cursor)
       c.emit((next) => (frame) => {
-        const portal = frame.session.portals.get(portalName(frame, variable))
-        if (portal === undefined) throw missing(frame, variable)
-        closeCursor(frame.session, portal)
+        closeByName(frame.session, portalName(frame, variable))
         return next
       })
     }
@@ -69,8 +67,6 @@ function portalName(frame: Frame, { name, slot }: Variable): string {
   if (value === null) throw sqlError('22004', `cursor variable "${name}" is null`)
   return value as string
 }
-const missing = (frame: Frame, variable: Variable) =>
-  sqlError('34000', `cursor "${portalName(frame, variable)}" does not exist`)
 
 // ── OPEN ───────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -319,27 +315,29 @@ function* openPortal(
   ;(frame.loops[number] as OpenRows | undefined)?.close()
   const portal = frame.session.portals.get(name)!
   portal.cursor!.isOfLoop = true
-  frame.loops[number] = new OpenRows(columnsOf(portal.prepared!), portalRows(frame, name))
+  frame.loops[number] = new OpenRows(columnsOf(portal.prepared!), portalRows(frame, portal))
   return next
 }
 
 /** Row by row: the cursor stands on the one that the loop has. */
-function* portalRows(frame: Frame, name: string): Steps {
+function* portalRows(frame: Frame, portal: Portal): Steps {
+  const { name } = portal
   const utility = ofFrame(
     frame,
     makeStatement({ FetchStmt: fetching(NEXT, name, undefined, false) }, 'FETCH', 'FETCH', []),
   )
   try {
     for (;;) {
-      const portal = frame.session.portals.get(name)
-      let row = portal === undefined ? ('more' as const) : nextAtHand(frame.session, portal)
+      // PostgreSQL refuses the CLOSE itself. Here a body may close the cursor on its way out of the loop.
+      if (frame.session.portals.get(name) !== portal) throw sqlError('24000', `cannot drop pinned portal "${name}"`)
+      let row = nextAtHand(frame.session, portal)
       if (row === 'more') row = (yield* utilityRows(frame, { utility, fragment: undefined }, [])).rows[0]
       if (row === undefined) return 0
       yield [[...row]]
     }
   } finally {
-    const portal = frame.session.portals.get(name)
-    if (portal !== undefined) closeCursor(frame.session, portal)
+    const left = frame.session.portals.get(name)
+    if (left !== undefined) closeCursor(frame.session, left)
   }
 }
 const NEXT: FetchDirection = { kind: 'relative', count: 1 }

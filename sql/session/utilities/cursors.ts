@@ -46,12 +46,20 @@ export function registerCursors(): void {
   define('FetchStmt', fetch, (session, node) => (node.ismove ? undefined : cursorOf(session, node.portalname!).fields))
   define('ClosePortalStmt', (session, node) => {
     if (node.portalname === undefined || node.portalname === '') {
-      for (const portal of session.portals.values()) if (portal.name !== '') closeCursor(session, portal)
+      for (const portal of session.portals.values())
+        if (portal.name !== '' && portal.isActive !== true) closeCursor(session, portal)
       return 'CLOSE CURSOR ALL'
     }
-    closeCursor(session, cursorOf(session, node.portalname))
+    closeByName(session, node.portalname)
     return 'CLOSE CURSOR'
   })
+}
+
+/** CLOSE. Throws 34000, 24000. */
+export function closeByName(session: Backend, name: string): void {
+  const portal = cursorOf(session, name)
+  if (portal.isActive === true) throw sqlError('24000', `cannot drop active portal "${name}"`)
+  closeCursor(session, portal)
 }
 
 /** Its transaction goes on, without the snapshots that it has kept for the cursor. */
@@ -179,9 +187,11 @@ function declare(
   session.portals.set(name, portal)
   if (hold) {
     // First: it may read what is dropped, or committed elsewhere, afterwards.
-    session.hooks.beforeCommit.unshift(() =>
-      session.portals.get(name) === portal ? holdRows(session, portal, call.sink) : undefined,
-    )
+    session.hooks.beforeCommit.unshift(async () => {
+      if (session.portals.get(name) !== portal) return
+      if (cursor.failed) closeCursor(session, portal)
+      else await holdRows(session, portal, call.sink)
+    })
   }
   if (writes) return 'DECLARE CURSOR'
   const opened = async (): Promise<string> => {
@@ -368,8 +378,9 @@ const PARSED_ALL = 2 ** 31 - 1 // the parser's LONG_MAX
 
 async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Promise<string> {
   const portal = cursorOf(session, node.portalname!)
+  if (portal.isActive === true) throw cannotRun(portal)
   if (portal.cursor === undefined) {
-    if (!portal.statement.isQuery) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+    if (!portal.statement.isQuery) throw cannotRun(portal)
     portal.cursor = {
       ...newCursor(portal.statement, 0),
       complete: portal.done && portal.pendingAt >= portal.pending.length,
@@ -377,7 +388,7 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
       position: portal.sent,
     }
   }
-  if (portal.cursor.failed) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+  if (portal.cursor.failed) throw cannotRun(portal)
   const isMove = node.ismove === true
   const formats: readonly Format[] = portal.cursor.binary ? [1] : []
   const { sink, release } = holdingBack(call.sink, () => {
@@ -397,6 +408,8 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
     throw error
   }
 }
+
+const cannotRun = ({ name }: Portal): SqlError => sqlError('55000', `portal "${name}" cannot be run`)
 
 const HELD_PIECES = 4
 
@@ -420,7 +433,7 @@ function holdingBack(to: Sink, describe: () => void): { readonly sink: Sink; rea
 /** FETCH NEXT, where the plan has made that row already, or its last. 'more': it has to run, which may have to wait. */
 export function nextAtHand(session: Backend, portal: Portal): Row | undefined | 'more' {
   const { cursor } = portal
-  if (cursor === undefined || cursor.failed) return 'more'
+  if (cursor === undefined || cursor.failed || portal.isActive === true) return 'more'
   let row: Row
   if (cursor.position < cursor.count) row = cursor.rows!.at(cursor.position - cursor.dropped)
   else if (cursor.complete) {
@@ -463,7 +476,7 @@ export async function executeCursor(
   maxRows: number,
   sink: Sink,
 ): Promise<string | undefined> {
-  if (portal.cursor?.failed === true) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+  if (portal.cursor?.failed === true) throw cannotRun(portal)
   try {
     session.statementStart = session.queryStart
     if (portal.cursor === undefined) await openCursor(session, portal)
