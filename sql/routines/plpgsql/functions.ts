@@ -12,13 +12,13 @@ import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import type { CallInfo } from '../../types/function.ts'
 import { OID } from '../../types/oids.ts'
-import { typesOf } from '../../types/record/declared-fields.ts'
+import { typesOf, typmodAt } from '../../types/record/declared-fields.ts'
 import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { KeptRoutines } from '../kept-routines.ts'
 import { scopeOf } from '../rights.ts'
-import { columnsOfValue, rowOf } from './assign.ts'
+import { columnsOfValue, converted, rowOf } from './assign.ts'
 import { generationOf } from './generation.ts'
 import { Call, Frame, run } from './machine.ts'
 import {
@@ -127,11 +127,13 @@ const returnTypeOf = ({ returnType }: FunctionRow, call: CallInfo): Oid =>
 
 /** A column definition list says what the rows of a function that returns record are. */
 function checkedFor(
-  { session, code }: Frame,
+  frame: Frame,
   { columns, context }: CallInfo,
   { returnType }: FunctionRow,
 ): (value: Value) => Value {
   if (columns === undefined || returnType !== OID.record) return (value) => value
+  const { session, code } = frame
+  const hasModifiers = columns.some(({ typmod }) => typmod !== -1)
   const name = (type: Oid): string => context.names?.typeName(type) ?? String(type)
   const refuse = (detail: string) =>
     sqlError('42804', 'returned record type does not match expected record type', { detail })
@@ -149,7 +151,12 @@ function checkedFor(
       if (types[i] !== type)
         throw refuse(`Returned type ${name(types[i]!)} does not match expected type ${name(type)} in column ${i + 1}.`)
     })
-    return value
+    if (!hasModifiers) return value
+    // PostgreSQL refuses a field that was not declared with the column's length or scale.
+    const values = columns.map((column, i) =>
+      converted(frame, value.values[i]!, column.type, typmodAt(types, i), column),
+    )
+    return new RecordValue(values, typesOf(columns), value.names)
   }
   return (value) => inside(session, caller, () => check(value))
 }
