@@ -103,6 +103,8 @@ function* merged(merge: Merge, x: Execution): Steps {
     triggers.assigned = assigned
     for (const operation of operations) yield* triggers.begin(operation)
   }
+  // Rows that it has deleted after somebody else changed them: in PostgreSQL further source rows find no partner there.
+  const gone = new Set<Key>()
   const pace = new Pace(x)
   for (const step of input.run(x)) {
     if (step instanceof Pause) {
@@ -128,6 +130,11 @@ function* merged(merge: Merge, x: Execution): Steps {
           if ((yield* run.put(next!)) !== undefined) x.affected++
           break
         }
+        if (gone.size > 0 && !isNewest && gone.has(key)) {
+          row = unmatched(row, live)
+          at = -1
+          continue
+        }
         const place = placeOf?.(key)
         const holder = place?.run ?? run
         if (place !== undefined) {
@@ -152,6 +159,7 @@ function* merged(merge: Merge, x: Execution): Steps {
           continue
         }
         if (done) x.affected++
+        if (done && isNewest && kind === 'delete') gone.add(given.at(-1) as Key)
         break
       }
       if (pace.over()) yield SLICE_OVER
