@@ -10,16 +10,13 @@ import { mapChildren, sameExpression } from './walk.ts'
 
 type Case = Extract<Expression, { kind: 'case' }>
 
-export function unlessNull(arg: Expression, otherwise: Expression): Case {
-  const typed = { type: otherwise.type, typmod: -1 }
-  const when: Expression = { kind: 'is-null', arg, negated: false, argIsRow: false, type: OID.bool, typmod: -1 }
-  return {
-    kind: 'case',
-    arg: undefined,
-    whens: [{ when, then: { kind: 'const', value: null, ...typed } }],
-    otherwise,
-    ...typed,
-  }
+/** NULL if any of `args` is, as for a strict function. */
+export function unlessNull(args: readonly Expression[], otherwise: Expression): Case {
+  const { type, typmod } = otherwise
+  const then: Expression = { kind: 'const', value: null, type, typmod }
+  const test = { kind: 'is-null', negated: false, argIsRow: false, type: OID.bool, typmod: -1 } as const
+  const whens = args.map((arg) => ({ when: { ...test, arg }, then }))
+  return { kind: 'case', arg: undefined, whens, otherwise, type, typmod }
 }
 
 /** What stands for the argument inside its CASE. */

@@ -21,9 +21,9 @@ import { aclAllows } from '../catalog/privileges/acl.ts'
 import { collationOf, collationOfColumn } from '../plan/collation.ts'
 import type { Call, Expression } from '../plan/expression.ts'
 import type { Query, Relation } from '../plan/query.ts'
+import { unlessNull } from '../plan/unless-null.ts'
 import { mapTree, nodesOf, some, type TreeNode } from '../plan/walk.ts'
 import { wholeRowsUsed } from '../planner/subqueries/pull-up.ts'
-import { OID } from '../types/oids.ts'
 
 /** Of functions in one another. */
 const DEPTH_MAX = 6
@@ -205,14 +205,6 @@ function functionsToKeep(catalog: Catalog, tree: unknown): Oid[] {
   ])
   const grouped = nodes.filter((node) => 'command' in node && node.groupingSets !== undefined)
   return nodesOf([keys, grouped]).flatMap((node) => (node.kind === 'call' ? node.function : []))
-}
-
-function unlessNull(args: readonly Expression[], otherwise: Expression): Expression {
-  const { type, typmod } = otherwise
-  const then: Expression = { kind: 'const', value: null, type, typmod }
-  const test = { kind: 'is-null', negated: false, argIsRow: false, type: OID.bool, typmod: -1 } as const
-  const whens = args.map((arg) => ({ when: { ...test, arg }, then }))
-  return { kind: 'case', arg: undefined, whens, otherwise, type, typmod }
 }
 
 /** `is_open(o)` has become `(o).status = …`: in a condition that is the table's column, which an index may have. */

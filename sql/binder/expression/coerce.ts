@@ -283,7 +283,7 @@ function asParentRow(b: BindContext, arg: Expression, parent: RelationRow): Expr
   const fields = live(parent).map(
     ({ name, type, typmod }) => ({ kind: 'field', arg, index: own.indexOf(name), name, type, typmod }) as const,
   )
-  return unlessNull(arg, {
+  return unlessNull([arg], {
     kind: 'row',
     fields,
     names: fields.map(({ name }) => name),

@@ -23,5 +23,5 @@ function byOwnCast(b: BindContext, fn: FunctionRow, arg: Expression): Expression
   const text = coerceType(b, arg, OID.text, -1, 'explicit', 'implicit')
   if (!fn.strict || b.catalog.function(cast.function)!.strict) return text
   // A view with a set inside a CASE could not be restored.
-  return some(arg, (e) => e.kind === 'call' && e.setReturning) ? text : unlessNull(arg, text)
+  return some(arg, (e) => e.kind === 'call' && e.setReturning) ? text : unlessNull([arg], text)
 }
