@@ -107,7 +107,7 @@ function bindView(b: BindContext, view: RelationRow): Query {
       mentions: undefined,
     }
     // The tree is kept for everybody: no name of the caller's may get into it.
-    for (const key of ['owner', 'variables', 'routine', 'transitions']) Reflect.deleteProperty(context, key)
+    for (const key of ['owner', 'variables', 'routine', 'transitions', 'uses']) Reflect.deleteProperty(context, key)
     known = { query: bind(context, parsed[0]!.node), used: context.relationsUsed }
     systemViews.set(view.oid, known)
   }

@@ -1,13 +1,16 @@
 /** The body of a function or procedure in SQL as parse trees, and the names that it has for its parameters. */
 import type { Node } from '@pgsql/types'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
+import { CLASS } from '../catalog/classes.ts'
 import { SYSTEM_PATH } from '../catalog/names.ts'
 import { systemScope } from '../catalog/print/deparse.ts'
 import { operatorsIn } from '../catalog/print/hidden-operators.ts'
 import { bodyText, isPrintable, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
 import { sqlError } from '../types/error.ts'
+import { PG_CATALOG } from '../types/oids.ts'
 import type { BindContext } from './context.ts'
+import { namespaceOf } from './rewrite/rule-context.ts'
 
 /** Locations are of `source`. */
 export interface Body {
@@ -50,6 +53,18 @@ export function standardBody(node: Node): readonly Node[] {
 export function lookupsIn({ statements }: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators'>> {
   if (statements?.every(isPrintable) !== true) return {}
   return { searchPath: SYSTEM_PATH, knownOperators: operatorsIn(statements) }
+}
+
+/** For running a body that is kept as a text: its bare names mean what they meant, whatever the caller's path has or lacks. */
+export function withOwnLookups(b: BindContext, { uses }: FunctionRow): BindContext {
+  if (uses === undefined) return b
+  const used = uses.flatMap(({ classOid, object }) =>
+    classOid === CLASS.type ? [] : (namespaceOf(b, classOid, object) ?? []),
+  )
+  // Only there does an operator of one's own hide the system's for the same types.
+  const ahead = b.searchPath.slice(0, b.searchPath.indexOf(PG_CATALOG)).filter((each) => used.includes(each))
+  const searchPath = [...new Set([...ahead, PG_CATALOG, ...used, ...b.searchPath])]
+  return { ...b, searchPath, uses: new Set(uses.map(({ object }) => object)) }
 }
 
 export const namesIn = (row: FunctionRow): NonNullable<BindContext['routine']> => ({

@@ -147,7 +147,7 @@ function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string 
   return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...pinned])
 }
 
-/** Bound statements do not name the columns that they write. */
+/** Bound statements do not name the columns that they write, nor the operators in the target of ON CONFLICT. */
 function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]): ObjectAddress[] {
   const named = meanings.flatMap(({ names, columns }) => [
     ...names
@@ -161,6 +161,10 @@ function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]
   ])
   const all = [
     ...bound,
+    ...meanings
+      .flatMap(({ names }) => names)
+      .filter(({ kind, schema }) => kind === 'operator' && schema !== undefined)
+      .map(({ object }) => ({ classOid: CLASS.operator, object, sub: 0 })),
     ...named.filter(({ object }) => object >= FIRST_USER_OID).map((each) => ({ classOid: CLASS.relation, ...each })),
   ]
   // A column stands for its table.

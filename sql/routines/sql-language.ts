@@ -13,7 +13,7 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
-import { lookupsIn, namesIn, statementsOf } from '../binder/routine-body.ts'
+import { lookupsIn, namesIn, statementsOf, withOwnLookups } from '../binder/routine-body.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { runPlan } from '../executor/executor.ts'
 import { Pause } from '../executor/operator.ts'
@@ -106,7 +106,7 @@ function prepareStatement(
   returns: Oid | undefined,
   call?: CallInfo,
 ): { readonly prepared: PreparedQuery; readonly result: RoutineResult } {
-  const b = routineContext(session, row, statement.source, types, call?.collation)
+  const b = withOwnLookups(routineContext(session, row, statement.source, types, call?.collation), row)
   let result: RoutineResult = { kind: 'void' }
   const prepared = toLast(session, () => {
     let query: Query = bind(b, statement.node)

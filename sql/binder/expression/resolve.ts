@@ -117,6 +117,9 @@ function selectCandidate<C extends Candidate>(
 const matching = <C extends Candidate>(b: BindContext, inputs: readonly Oid[], candidates: readonly C[]): C[] =>
   candidates.filter((candidate) => canCoerce(b, inputs, candidate.args, 'implicit'))
 
+const mayBeMeant = ({ uses }: BindContext, { oid, namespace }: FunctionRow | OperatorRow): boolean =>
+  uses === undefined || namespace === PG_CATALOG || uses.has(oid) || uses.has(namespace)
+
 // ── Operators ────────────────────────────────────────────────────────────────────────────────────────────────────
 
 export interface OperatorName {
@@ -128,9 +131,15 @@ interface OperatorCandidate extends Candidate {
   readonly row: OperatorRow
 }
 
+/** Earlier releases left some of these out of a body's `uses`, such as those in the target of ON CONFLICT. */
+const comesWithType = ({ catalog }: BindContext, { left, right, namespace }: OperatorRow): boolean =>
+  [left, right].some((type) => catalog.typeRow(type)?.namespace === namespace)
+
 function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] {
   const namespace = op.schema === undefined ? undefined : requireRoutineNamespace(b, op.schema, location)
-  const isFound = (row: OperatorRow) => pathRank(b, row.namespace) >= 0 || b.knownOperators?.has(row.oid) === true
+  const isFound = (row: OperatorRow) =>
+    (pathRank(b, row.namespace) >= 0 && (mayBeMeant(b, row) || comesWithType(b, row))) ||
+    b.knownOperators?.has(row.oid) === true
   const found = b.catalog
     .operatorsByName(op.name)
     .filter((row) => row.kind === kind && (namespace === undefined ? isFound(row) : row.namespace === namespace))
@@ -304,7 +313,7 @@ export function functionsNamed(
 ): FunctionRow[] {
   const namespace = schema === undefined ? undefined : requireRoutineNamespace(b, schema, location)
   const all = b.catalog.functionsByName(name)
-  if (namespace === undefined) return all.filter((row) => pathRank(b, row.namespace) >= 0)
+  if (namespace === undefined) return all.filter((row) => pathRank(b, row.namespace) >= 0 && mayBeMeant(b, row))
   const own = all.filter((row) => row.namespace === namespace)
   return own.length === 0 && isAlsoIn(b.catalog, namespace, name)
     ? all.filter((row) => row.namespace === PG_CATALOG)

@@ -64,6 +64,7 @@ export function ownersContext(b: BindContext, table: RelationRow, rule: RuleRow)
     owner: table.owner,
     rule: Symbol(rule.name),
     searchPath: ownersPath(b, table.owner, rule.uses),
+    uses: new Set(rule.uses.map(({ object }) => object)),
     viewAccesses: b.checked ?? b.viewAccesses,
   })
   for (const key of ['variables', 'routine', 'transitions', 'labels']) Reflect.deleteProperty(inner, key)
@@ -81,7 +82,7 @@ export function ownersPath(b: BindContext, owner: Oid, uses: RuleRow['uses']): O
   return [...new Set([PG_CATALOG, ...used, ...trusted])]
 }
 
-function namespaceOf({ catalog }: BindContext, classOid: Oid, object: Oid): Oid | undefined {
+export function namespaceOf({ catalog }: BindContext, classOid: Oid, object: Oid): Oid | undefined {
   switch (classOid) {
     case CLASS.namespace:
       return object
