@@ -5,6 +5,7 @@ import type { FunctionRow } from '../catalog/catalog.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
 import type { Backend } from '../session/backend.ts'
 import { checkIdentity } from '../session/control.ts'
+import type { Overridden } from '../session/settings/settings.ts'
 import { sqlError } from '../types/error.ts'
 import { keepingView } from './own-view.ts'
 
@@ -15,12 +16,13 @@ export type Inside = <T>(work: () => T) => T
  * SET clause names, but not with SET LOCAL.
  */
 export function scopeOf(session: Backend, row: FunctionRow): Inside {
-  const own = new Map((row.config ?? []).map((setting) => splitAt(setting, setting.indexOf('='))))
+  const own = clausesOf(row)
   const inside: Inside = row.securityDefiner ? (work) => session.context.asUser(row.owner, work) : (work) => work()
   if (own.size === 0) return inside
+  const overridden: Overridden = new Map()
   return (work) => {
-    for (const [name, value] of own) checkIdentity(session, name, value)
-    const leave = session.settings.enter(own)
+    for (const [name, value] of own) if (!overridden.has(name)) checkIdentity(session, name, value)
+    const leave = session.settings.enter(own, overridden)
     let failed = true
     entered.push({ session, own })
     try {
@@ -79,6 +81,17 @@ function assume(session: Backend, { userOid, isDefiner, transitions }: ReturnTyp
   session.userOid = userOid
   session.isDefiner = isDefiner
   session.context.transitions = transitions
+}
+
+function clausesOf({ config }: FunctionRow): Map<string, string> {
+  const clauses = new Map<string, string>()
+  for (const setting of config ?? []) {
+    const [name, value] = splitAt(setting, setting.indexOf('='))
+    clauses.set(name, value)
+    // Another session user begins without SET ROLE.
+    if (name === 'session_authorization') clauses.set('role', 'none')
+  }
+  return clauses
 }
 
 const splitAt = (text: string, at: number): [string, string] => [text.slice(0, at), text.slice(at + 1)]

@@ -97,7 +97,12 @@ interface Undo {
   readonly name: string
   readonly before: string | undefined
   readonly local: boolean
+  /** Grows from one to the next, also where a rollback has freed their places. */
+  readonly serial: number
 }
+
+/** By name, a call's SET clauses that it has overridden for good: by which SET, at which mark, and what the clause had replaced. */
+export type Overridden = Map<string, { readonly set: Undo; readonly at: number; readonly outer: Undo }>
 
 /** A SET, or without a value a RESET. */
 export interface SettingChange {
@@ -144,6 +149,7 @@ export class SessionSettings {
   /** Names of one's own, which stay known once they were set. Undefined: no SET is in force. */
   readonly #custom = new Map<string, string | undefined>()
   #undo: Undo[] = []
+  #serial = 0
   #onReport: (name: string, before: string) => void = () => {}
   /** Values that are not kept here but asked for (transaction_isolation …). */
   readonly computed = new Map<
@@ -380,28 +386,35 @@ export class SessionSettings {
   }
   /**
    * Sets what a function's SET clauses say. The answer sets them back, and only them, when the function rests or ends; after an
-   * error everything since. `own` then has what the function goes on with: without those that it set for good.
+   * error everything since. `own` then has what the function goes on with. Those that it set for good are left alone, until
+   * an EXCEPTION clause takes that back.
    */
-  enter(own: Map<string, string>): (failed: boolean) => void {
+  enter(own: Map<string, string>, overridden?: Overridden): (failed: boolean) => void {
     const mark = this.mark()
-    for (const [name, value] of own) this.set(name, value, true, true)
+    for (const [name, value] of own) if (overridden?.has(name) !== true) this.set(name, value, true, true)
     const entered = this.#undo.slice(mark)
+    const serial = this.#serial
     return (failed) => {
       const isAsEntered = this.#undo.length === mark + entered.length && this.#undo.at(-1) === entered.at(-1)
       if (failed || isAsEntered) {
         this.undoTo(mark)
         return
       }
-      const since = this.#undo.slice(mark + entered.length)
-      for (const name of [...own.keys()]) {
+      // A rollback may have gone back to before the mark.
+      const since = this.#undo.slice(this.#undo.findLastIndex((each) => each.serial <= serial) + 1)
+      for (const name of own.keys()) {
+        const earlier = overridden?.get(name)
+        if (earlier !== undefined && this.#undo[earlier.at] === earlier.set) continue
+        overridden?.delete(name)
         const known = settingDefinition(name)?.name ?? name.toLowerCase()
-        if (since.some((each) => each.name === known && !each.local)) {
-          own.delete(name)
+        own.set(name, this.get(name))
+        const outer = earlier?.outer ?? entered.find((each) => each.name === known)
+        if (outer === undefined) continue
+        const set = since.find((each) => each.name === known && !each.local)
+        if (set !== undefined) {
+          overridden?.set(name, { set, at: this.#undo.lastIndexOf(set), outer })
           continue
         }
-        own.set(name, this.get(name))
-        const outer = entered.find((each) => each.name === known)
-        if (outer === undefined) continue
         this.#remember(known, (settingDefinition(name) === undefined ? this.#custom : this.#values).get(known), true)
         this.#restore(outer)
       }
@@ -422,7 +435,7 @@ export class SessionSettings {
   }
 
   #remember(name: string, before: string | undefined, local: boolean): void {
-    this.#undo.push({ name, before, local })
+    this.#undo.push({ name, before, local, serial: ++this.#serial })
   }
   #restore(undo: Undo): void {
     const definition = settingDefinition(undo.name)
