@@ -22,10 +22,10 @@ import {
   needsOf,
   type ObjectAddress,
 } from '../../catalog/system-tables/virtual-depend.ts'
+import { typesAndDomainsIn, typesIn } from '../../catalog/types/parts.ts'
 import { nodesOf } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
-import { typesAndDomainsIn, typesIn } from '../types/kept-values.ts'
 import { exact, whole } from './dependency-graph.ts'
 
 export const committedCatalog = ({ session }: Ddl): CatalogView => session.server.catalogs.catalog(session.databaseOid)

@@ -5,10 +5,10 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { SYNC_SCHEMA } from '../../catalog/descriptors/sync-schema.ts'
+import { typesIn } from '../../catalog/types/parts.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { type Ddl, lockRelation, warning } from '../context.ts'
 import { fullName } from '../query.ts'
-import { typesIn } from '../types/kept-values.ts'
 import { argumentsOf, declarationOf, keyText, noteRows, runAsSync } from './sync.ts'
 import { isSyncing, noteUnseen, noteValues, sentColumns } from './sync-columns.ts'
 

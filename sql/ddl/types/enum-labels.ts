@@ -16,10 +16,11 @@ import type { FunctionRow, RelationRow, TypeRow } from '../../catalog/catalog.ts
 import { CLASS } from '../../catalog/classes.ts'
 import { Busy } from '../../catalog/store/editor.ts'
 import type { CatalogView } from '../../catalog/store/view.ts'
+import { typesIn } from '../../catalog/types/parts.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { committedCatalog } from '../drop/dependency-locks.ts'
-import { HOLDERS, inBound, inTree, type Remaking, typesIn } from './kept-values.ts'
+import { HOLDERS, inBound, inTree, type Remaking } from './kept-values.ts'
 
 /** `label` is asked of every label that is found. */
 export const ofLabels = (ddl: Ddl, label: (type: Oid, text: string) => string): Remaking => ({

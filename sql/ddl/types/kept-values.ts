@@ -4,12 +4,11 @@
  * they are made anew, in the same transaction.
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
-import type { Catalog, Descriptor, RangeEnd, RelationRow, TableStatistics, TypeRow } from '../../catalog/catalog.ts'
+import type { Descriptor, RangeEnd, RelationRow, TableStatistics, TypeRow } from '../../catalog/catalog.ts'
+import { mapParts } from '../../catalog/types/parts.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
-import { OID } from '../../types/oids.ts'
-import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../../types/value.ts'
+import type { Value } from '../../types/value.ts'
 import type { Ddl } from '../context.ts'
 
 /** Expressions that know a row's columns by their places. */
@@ -24,31 +23,6 @@ export interface Remaking {
   query?(query: Query): Query
   call?(call: Call): Call
 }
-
-/** Users' types that a value of this one is made of, itself among them. */
-export function typesAndDomainsIn(catalog: Catalog, type: Oid): TypeRow[] {
-  if (type < FIRST_USER_OID) return []
-  const rows: TypeRow[] = []
-  const types = new Set([type])
-  for (const each of types) {
-    const row = catalog.typeRow(each)
-    if (row === undefined) continue
-    rows.push(row)
-    const fields = row.kind === 'c' ? (catalog.relation(row.relation)?.columns ?? []) : []
-    for (const part of [
-      row.baseType,
-      row.element,
-      row.range?.subtype,
-      row.rangeType,
-      ...fields.map((field) => field.type),
-    ])
-      if (part !== undefined && part >= FIRST_USER_OID) types.add(part)
-  }
-  return rows
-}
-
-export const typesIn = (catalog: Catalog, type: Oid): TypeRow[] =>
-  typesAndDomainsIn(catalog, type).filter(({ kind }) => kind !== 'd')
 
 export const HOLDERS = ['relation', 'type', 'function', 'publication'] as const
 
@@ -136,35 +110,5 @@ function inStatistics(remaking: Remaking, row: TableStatistics): TableStatistics
 }
 
 /** The value and all that is inside it: arrays, rows, ranges. */
-export function inValue(remaking: Remaking, given: Oid, value: Value): Value {
-  if (value === null || (given < FIRST_USER_OID && given !== OID.record && given !== OID.recordArray)) return value
-  const { editor } = remaking.ddl
-  const type = editor.baseType(given)
-  const row = editor.typeRow(type)
-  if (row?.kind === 'e') return remaking.value?.(row, value) ?? value
-  if (typeof value !== 'object') return value
-  const all = (list: readonly Value[], typeOf: (i: number) => Oid): readonly Value[] => {
-    const next = list.map((each, i) => inValue(remaking, typeOf(i), each))
-    return next.some((each, i) => each !== list[i]) ? next : list
-  }
-  if (value instanceof ArrayValue && row !== undefined) {
-    const elements = all(value.elements, () => row.element)
-    return elements === value.elements ? value : new ArrayValue(elements, value.dimensions, value.lower)
-  }
-  if (value instanceof RecordValue) {
-    const values = all(value.values, (i) => value.types[i]!)
-    const record = values === value.values ? value : new RecordValue(values, value.types, value.names)
-    return row?.kind === 'c' ? (remaking.value?.(row, record) ?? record) : record
-  }
-  if (value instanceof RangeValue && row?.range !== undefined) {
-    const { subtype } = row.range
-    const [lower, upper] = all([value.lower, value.upper], () => subtype) as [Value, Value]
-    if (lower === value.lower && upper === value.upper) return value
-    return new RangeValue(lower, upper, value.lowerInclusive, value.upperInclusive, value.isEmpty)
-  }
-  if (value instanceof MultirangeValue && row?.rangeType !== undefined) {
-    const ranges = all(value.ranges, () => row.rangeType!) as readonly RangeValue[]
-    return ranges === value.ranges ? value : new MultirangeValue(ranges)
-  }
-  return value
-}
+export const inValue = (remaking: Remaking, type: Oid, value: Value): Value =>
+  mapParts(remaking.ddl.editor, type, value, (of, part) => remaking.value?.(of, part) ?? part)

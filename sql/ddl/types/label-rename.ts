@@ -2,13 +2,14 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TypeRow } from '../../catalog/catalog.ts'
+import { typesIn } from '../../catalog/types/parts.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { followedInTexts } from '../kept-texts.ts'
 import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
 import { spelledIn } from '../volatility.ts'
 import { lockLabel, ofLabels, requireUnchanged } from './enum-labels.ts'
-import { inValue, remakeAll, typesIn } from './kept-values.ts'
+import { inValue, remakeAll } from './kept-values.ts'
 import { refillStale, spelledBy } from './stale-indexes.ts'
 
 export async function changeLabel(ddl: Ddl, type: TypeRow, from: string, to: string): Promise<void> {

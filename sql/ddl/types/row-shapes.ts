@@ -9,6 +9,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnInfo } from '../../catalog/descriptors/stored-query.ts'
+import { typesIn } from '../../catalog/types/parts.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { ColumnInfo, Query } from '../../plan/query.ts'
 import { replaceVars } from '../../plan/walk.ts'
@@ -16,7 +17,7 @@ import { recordOf } from '../../types/record/composite.ts'
 import type { RecordValue } from '../../types/value.ts'
 import { current, type Ddl } from '../context.ts'
 import { dependencyGraph } from '../drop/dependency-graph.ts'
-import { type Remaking, type RowNode, remakeAll, typesIn } from './kept-values.ts'
+import { type Remaking, type RowNode, remakeAll } from './kept-values.ts'
 import { refillStale, spelledBy } from './stale-indexes.ts'
 
 /** A row type's columns without the dropped ones. */

@@ -6,11 +6,12 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { KeySpace } from '../../access/keys.ts'
-import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
 import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
+import { type Relabelling, relabelling } from '../../catalog/types/parts.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
@@ -52,8 +53,7 @@ export class ForeignKey {
   readonly sameTypes: boolean
   /** What keys are equal by; 0: the type has none. */
   readonly #collations: readonly Oid[]
-  /** Of the key's columns that are enums. */
-  readonly #labels: readonly TypeRow['enumLabels'][]
+  readonly #relabel: Relabelling
   readonly env: CompileEnv
   /** Of the catalog that it was made with. */
   readonly version: number
@@ -82,17 +82,13 @@ export class ForeignKey {
     this.childTypes = constraint.columns.map((column) => baseType(catalog, childTable.columns[column - 1]!.type))
     this.parentTypes = foreignKey.columns.map((column) => baseType(catalog, parentTable.columns[column - 1]!.type))
     this.#collations = referencedCollations(catalog, constraint)
-    this.#labels = this.parentTypes.map((type) => catalog.typeRow(type)?.enumLabels)
+    this.#relabel = relabelling(catalog, this.parentTypes)
     this.sameTypes = this.childTypes.every((type, i) => alike(type, this.parentTypes[i]!))
   }
 
   /** A key that was read under an earlier catalog, with its labels as they are named now. */
   relabelled(earlier: ForeignKey, values: Row): Row {
-    if (earlier === this) return values
-    return values.map((value, i) => {
-      const meant = earlier.#labels[i]?.find(({ label }) => label === value)
-      return this.#labels[i]?.find(({ oid }) => oid === meant?.oid)?.label ?? value
-    })
+    return earlier === this ? values : earlier.#relabel(this.env.catalog, values)
   }
 
   /** The foreign key as the tables have it that hold the children: itself, or each partition's own. */

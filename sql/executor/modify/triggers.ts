@@ -10,10 +10,11 @@
  */
 
 import { namesSystemColumns } from '../../catalog/builtin/system-columns.ts'
-import type { RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
+import type { Catalog, RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
 import { SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
+import { type Relabelling, relabelling } from '../../catalog/types/parts.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapChildren, some } from '../../plan/walk.ts'
@@ -73,6 +74,7 @@ export class TriggerRun {
   readonly #width: number
   readonly #statement: Statement
   #noted: RowStore | undefined
+  #relabel: Relabelling | undefined
   #wantedBy = nobodyAsked()
   readonly hasTransitions: boolean
   #assigned: ReadonlySet<number> | undefined
@@ -201,15 +203,25 @@ export class TriggerRun {
     if (constraint === undefined || deferred?.waits(constraint) !== true) return false
     refuseRestricted(this.#x.context as CatalogCallContext, 'fire deferred trigger')
     const { versions } = this
-    const tell = () => this.#call(bound.trigger, operation, old, row, NO_TRANSITIONS, versions)
+    const relabel = (this.#relabel ??= relabelling(
+      this.#x.catalog,
+      this.#table.columns.flatMap(({ dropped, type }) => (dropped ? [] : type)),
+    ))
+    const tell = (now: Catalog) =>
+      this.#call(bound.trigger, operation, old && relabel(now, old), row && relabel(now, row), NO_TRANSITIONS, versions)
     deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, tell, x) })
     return true
   }
 
   /** A trigger that the transaction has dropped since is not told. */
-  *#tellDeferred({ oid }: TriggerRow, tell: () => Iterable<Pause>, x: Execution): Generator<Pause, void, undefined> {
-    const table = (x.context as CatalogCallContext).catalog.relation(this.#table.oid)
-    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* tell()
+  *#tellDeferred(
+    { oid }: TriggerRow,
+    tell: (now: Catalog) => Iterable<Pause>,
+    x: Execution,
+  ): Generator<Pause, void, undefined> {
+    const { catalog } = x.context as CatalogCallContext
+    const table = catalog.relation(this.#table.oid)
+    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* tell(catalog)
   }
 
   /** BEFORE … FOR EACH STATEMENT: once, however often foreign keys come back to the table. */

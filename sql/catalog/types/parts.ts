@@ -1,0 +1,88 @@
+/**
+ * What users' types and their values are made of. A value holds an enum's label as its text, at any depth: one that is kept while a
+ * label is renamed has to be made anew.
+ */
+import type { Oid } from '../../../storage/keys/brand.ts'
+import { OID } from '../../types/oids.ts'
+import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Row, type Value } from '../../types/value.ts'
+import { FIRST_USER_OID } from '../builtin/bootstrap.ts'
+import type { Catalog, TypeRow } from '../catalog.ts'
+
+/** Users' types that a value of this one is made of, itself among them. */
+export function typesAndDomainsIn(catalog: Catalog, type: Oid): TypeRow[] {
+  if (type < FIRST_USER_OID) return []
+  const rows: TypeRow[] = []
+  const types = new Set([type])
+  for (const each of types) {
+    const row = catalog.typeRow(each)
+    if (row === undefined) continue
+    rows.push(row)
+    const fields = row.kind === 'c' ? (catalog.relation(row.relation)?.columns ?? []) : []
+    for (const part of [
+      row.baseType,
+      row.element,
+      row.range?.subtype,
+      row.rangeType,
+      ...fields.map((field) => field.type),
+    ])
+      if (part !== undefined && part >= FIRST_USER_OID) types.add(part)
+  }
+  return rows
+}
+
+export const typesIn = (catalog: Catalog, type: Oid): TypeRow[] =>
+  typesAndDomainsIn(catalog, type).filter(({ kind }) => kind !== 'd')
+
+/** `change` is asked of every label and every row of a named type, also inside arrays, rows and ranges. */
+export function mapParts(
+  catalog: Catalog,
+  given: Oid,
+  value: Value,
+  change: (type: TypeRow, value: Value) => Value,
+): Value {
+  if (value === null || (given < FIRST_USER_OID && given !== OID.record && given !== OID.recordArray)) return value
+  const type = catalog.baseType(given)
+  const row = catalog.typeRow(type)
+  if (row?.kind === 'e') return change(row, value)
+  if (typeof value !== 'object') return value
+  const all = (list: readonly Value[], typeOf: (i: number) => Oid): readonly Value[] => {
+    const next = list.map((each, i) => mapParts(catalog, typeOf(i), each, change))
+    return next.some((each, i) => each !== list[i]) ? next : list
+  }
+  if (value instanceof ArrayValue && row !== undefined) {
+    const elements = all(value.elements, () => row.element)
+    return elements === value.elements ? value : new ArrayValue(elements, value.dimensions, value.lower)
+  }
+  if (value instanceof RecordValue) {
+    const values = all(value.values, (i) => value.types[i]!)
+    const record = values === value.values ? value : new RecordValue(values, value.types, value.names)
+    return row?.kind === 'c' ? change(row, record) : record
+  }
+  if (value instanceof RangeValue && row?.range !== undefined) {
+    const { subtype } = row.range
+    const [lower, upper] = all([value.lower, value.upper], () => subtype) as [Value, Value]
+    if (lower === value.lower && upper === value.upper) return value
+    return new RangeValue(lower, upper, value.lowerInclusive, value.upperInclusive, value.isEmpty)
+  }
+  if (value instanceof MultirangeValue && row?.rangeType !== undefined) {
+    const ranges = all(value.ranges, () => row.rangeType!) as readonly RangeValue[]
+    return ranges === value.ranges ? value : new MultirangeValue(ranges)
+  }
+  return value
+}
+
+/** Gives a row with its labels as a later catalog names them. */
+export type Relabelling = (later: Catalog, row: Row) => Row
+
+/** For rows of these types that are read under the catalog as it is now. */
+export function relabelling(catalog: Catalog, types: readonly Oid[]): Relabelling {
+  const enums = types.flatMap((type) => typesIn(catalog, type)).filter(({ kind }) => kind === 'e')
+  const renamed = (now: TypeRow, value: Value): Value => {
+    const meant = enums.find(({ oid }) => oid === now.oid)?.enumLabels?.find(({ label }) => label === value)
+    return now.enumLabels?.find(({ oid }) => oid === meant?.oid)?.label ?? value
+  }
+  return (later, row) =>
+    enums.every((each) => later.typeRow(each.oid) === each)
+      ? row
+      : row.map((value, i) => mapParts(later, types[i]!, value, renamed))
+}
