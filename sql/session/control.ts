@@ -191,7 +191,7 @@ export function registerControl(): void {
         for (const portal of session.portals.values()) session.extended.closePortalNow(portal)
         setOne(session, 'session_authorization', undefined, false, true)
         session.settings.resetAll()
-        session.prepared.clear()
+        for (const name of session.prepared.keys()) if (name !== '') session.prepared.delete(name)
         session.kv.unlockSessionAll(session.pid)
         session.sequences.discard()
         session.discardHooks()
