@@ -6,7 +6,8 @@
 import { createHash } from 'node:crypto'
 import type { IndexGraph } from '../index-graph.ts'
 import { turn } from '../slices.ts'
-import { type CalibrationRow, DEPTHS, EFFORTS, meanOf, recallsOf, wantedOf } from './calibration.ts'
+import { DEPTHS, EFFORTS, meanOf, recallsOf, wantedOf } from './calibration.ts'
+import type { CalibrationRow } from './curves.ts'
 import type { Judge } from './judge.ts'
 
 /** The latest so many queries are judged together: few tell soon of a great change, many of a small one. */

@@ -3,56 +3,43 @@
  * compared with exact ones. For rare rows the same is done with random sets of allowed slots.
  *
  * A query is a stored vector, asked as if it were not stored (`without`): where such queries lie is where others of their
- * kind will. What was measured lies on a curve, less what so small a sample cannot know; efforts in between are read off
- * it, in logarithms of effort and of what is missed.
+ * kind will.
  */
 import type { GraphHits, GraphSearch, Slot } from '../graph/graph.ts'
 import type { IndexGraph } from '../index-graph.ts'
 import { turn } from '../slices.ts'
+import { type CalibrationRow, type Curves, curvesOf, DEEP, effortBy, NEAR, ROOM } from './curves.ts'
 import { graphJudge, type Judge, type Question } from './judge.ts'
 
-export interface CalibrationRow {
-  /** Of all entries that a search may return, 0 to 1. */
-  readonly share: number
-  readonly effort: number
-  /** So many are to be found: one of DEPTHS. */
-  readonly depth: number
-  readonly recall: number
-  /** The standard error of `recall`. */
-  readonly error: number
-  /** Of queries that were really asked (audit.ts), not of stored vectors. */
-  readonly isAsked?: true
-}
-
-/** Recall is measured of the 10 nearest, and of the 100 nearest: what lies further down takes more effort, how much depends on the data. */
-export const DEPTHS = [10, 100] as const
-const [NEAR, DEEP] = DEPTHS
-/** Within these bounds one query for so many slots, as long as exact answers take no more elements (queries times rows times dimensions). */
-const QUERIES = { min: 160, max: 400 }
+/** Recall is measured of so many nearest: what lies further down takes more effort, how much depends on the data. */
+export const DEPTHS = [NEAR, 20, 50, DEEP] as const
+/** One query for so many slots, as long as exact answers take no more elements (queries times rows times dimensions). */
 const EXACT_ELEMENTS = 12e9
 const SLOTS_A_QUERY = 16
 export const EFFORTS = [10, 20, 40, 80, 160, 320, 640, 1280]
+
+interface Survey {
+  readonly depths: readonly number[]
+  readonly efforts: readonly number[]
+  readonly queries: { readonly min: number; readonly max: number }
+}
+const COMMON: Survey = { depths: DEPTHS, efforts: EFFORTS, queries: { min: 160, max: 400 } }
+/** Long answers cost more, and differ less from query to query. */
+const LONG: Survey = {
+  depths: [200, 400, 800],
+  efforts: [160, 320, 640, 1280, 2560, 5120],
+  queries: { min: 32, max: 32 },
+}
+
 const SHARES = [1, 0.1, 0.01]
 /** A recall that more effort need not better. */
 const ENOUGH = 0.998
-/** Standard errors that the true recall may lie below the measured one. */
-const ERRORS = 1.5
-/** Of what may be missed, this part is left for what the curve does between the measured efforts. */
-const BETWEEN = 0.05
 /** Its multiples lie evenly between 0 and 1, however many are taken. */
 const GOLDEN = (Math.sqrt(5) - 1) / 2
-/** What twice the effort leaves of what is missed behind the curve's end, if not more. */
-const LEFT = 0.7
 /** Up to so many elements (rows times dimensions) that match are measured exactly; above, a graph is asked for them alone. */
 export const GATHER_ELEMENTS = 15_000_000
-/** Efforts more for each row further down, where that was not measured. */
-const ROOM = 2.5
-/** So many candidates more for each row, at least, for ten times as many rows as were measured: what they are among may end between (a cluster). */
-const BEHIND = 1.5
 /** A smaller index is searched whole by any effort. */
 const SLOTS_MIN = 200
-/** A recall that is missed by more is not reached by twice the effort. */
-const FAR = 0.1
 /** Entries that are measured one after the other while a walk looks at what it keeps a candidate for: measured, 2,000 to 100,000. */
 export const WALKED = 20
 /** What was measured says nothing of a graph that is so many times as large. */
@@ -64,19 +51,6 @@ const ASSUMED: readonly CalibrationRow[] = [
   { share: 1, depth: NEAR, effort: 300, recall: 0.98, error: 0 },
   { share: 1, depth: NEAR, effort: 500, recall: 0.99, error: 0 },
 ]
-
-/** The rows of one share by depth, with efforts ascending. */
-interface Curves {
-  readonly share: number
-  readonly near: readonly CalibrationRow[]
-  readonly deep: readonly CalibrationRow[]
-}
-
-function curvesOf(table: readonly CalibrationRow[]): readonly Curves[] {
-  const shares = [...new Set(table.map((row) => row.share))].sort((a, b) => b - a)
-  const at = (share: number, depth: number) => table.filter((row) => row.share === share && row.depth === depth)
-  return shares.map((share) => ({ share, near: at(share, NEAR), deep: at(share, DEEP) }))
-}
 
 export class Calibration {
   #table: readonly CalibrationRow[] = []
@@ -104,6 +78,11 @@ export class Calibration {
     return this.#askedCurves !== undefined
   }
 
+  /** Earlier releases measured fewer depths. */
+  get isComplete(): boolean {
+    return this.#table.some((row) => row.depth === DEPTHS[1] && !isAsked(row))
+  }
+
   takeAsked(rows: readonly CalibrationRow[]): void {
     if (rows.length > 0 || this.isAskedHarder) this.restore([...this.#table.filter((row) => !isAsked(row)), ...rows])
   }
@@ -128,9 +107,12 @@ export class Calibration {
         // Of rows that are rarer than the share before, fewer are measured exactly.
         const most = linked * (SHARES[i - 1] ?? Infinity)
         if (linked * share < NEAR * 4 || most * Math.max(1, graph.spec.dimensions) <= GATHER_ELEMENTS) break
-        const rows = await measureShare(graph, judge, linked, share, isOver)
-        if (rows === undefined) return false
-        table.push(...rows)
+        for (const survey of share === 1 ? [COMMON, LONG] : [COMMON]) {
+          const rows = await measureShare(graph, judge, linked, share, survey, isOver)
+          if (rows === undefined) return false
+          if (rows.length === 0) break
+          table.push(...rows)
+        }
       }
       this.restore(table.length === 0 ? table : [...table, ...this.#table.filter(isAsked)])
       this.slots = linked
@@ -160,47 +142,6 @@ export class Calibration {
 }
 
 const isAsked = (row: CalibrationRow): boolean => row.isAsked === true
-
-function effortBy(curves: Curves, recall: number, limit: number): number | undefined {
-  const near = effortOn(curves.near, recall)
-  return near === undefined || limit <= NEAR ? near : furtherDown(curves, near, recall, limit)
-}
-
-/** For more rows than NEAR: a power of their number up to DEEP; behind it between that and a straight line. */
-function furtherDown({ deep }: Curves, near: number, recall: number, limit: number): number | undefined {
-  if (deep.length === 0) return near + ROOM * (limit - NEAR)
-  const effort = effortOn(deep, recall)
-  if (effort === undefined) return undefined
-  const at = Math.max(effort, near)
-  const power = near * (at / near) ** (Math.log(limit / NEAR) / Math.log(DEEP / NEAR))
-  if (limit <= DEEP) return power
-  const line = at + ((limit - DEEP) * (at - near)) / (DEEP - NEAR)
-  return Math.max(Math.sqrt(power * line), limit * (1 + BEHIND * Math.log10(limit / DEEP)))
-}
-
-/** Where the curve through the rows (of ascending effort) reaches the recall; undefined: it stays far below. */
-function effortOn(rows: readonly CalibrationRow[], recall: number): number | undefined {
-  const missed = (row: CalibrationRow): number => Math.log(Math.max(1 - sureOf(row), 1e-4))
-  const wanted = Math.log(Math.max(1 - recall, 1e-4))
-  let before: CalibrationRow | undefined
-  for (const row of rows) {
-    if (missed(row) <= wanted) {
-      if (before === undefined) return row.effort
-      const part = (missed(before) - wanted) / (missed(before) - missed(row))
-      return before.effort * (row.effort / before.effort) ** part
-    }
-    // What chance has made worse again is as it was.
-    if (before === undefined || sureOf(row) >= sureOf(before)) before = row
-  }
-  const last = rows.at(-1)!
-  if (sureOf(last) < recall - FAR) return undefined
-  // As flat as it ends: where it does not rise any more, there is no such effort.
-  const flat = rows.length < 2 ? 0 : Math.exp(missed(last) - missed(rows.at(-2)!))
-  const left = Math.max(LEFT, flat)
-  return left < 1 ? last.effort * 2 ** ((wanted - missed(last)) / Math.log(left)) : undefined
-}
-
-const sureOf = ({ recall, error }: CalibrationRow): number => recall - BETWEEN * (1 - recall) - ERRORS * error
 
 /** For each depth: how many there are to be found, and the distance of the last of them. */
 type Wanted = readonly { readonly count: number; readonly bound: number }[]
@@ -243,16 +184,18 @@ async function measureShare(
   judge: Judge,
   linked: number,
   share: number,
+  survey: Survey,
   isOver: () => boolean,
 ): Promise<CalibrationRow[] | undefined> {
   const allow = share === 1 ? undefined : randomBits(linked, share)
   const options = { until: linked, ...(allow === undefined ? {} : { allow }) }
-  const depths = DEPTHS.filter((depth) => linked * share >= depth * 4)
+  const depths = survey.depths.filter((depth) => linked * share >= depth * 4)
+  if (depths.length === 0) return []
   const asked: Asked[] = []
   /** Stored twice: they would be found too easily, their twins lead to what is near. */
   const twins: Asked[] = []
   const most = Math.min(linked / SLOTS_A_QUERY, EXACT_ELEMENTS / (linked * Math.max(1, graph.spec.dimensions)))
-  const queries = Math.min(linked, Math.max(QUERIES.min, Math.min(QUERIES.max, Math.floor(most))))
+  const queries = Math.min(linked, Math.max(survey.queries.min, Math.min(survey.queries.max, Math.floor(most))))
   for (let i = 0; i < queries * 2 && asked.length < queries; ) {
     const slots: Slot[] = []
     for (const end = Math.min(queries * 2, i + queries - asked.length); i < end; i++) {
@@ -269,10 +212,10 @@ async function measureShare(
       if (others.length > 0) (isTwice(graph, slot, hits) ? twins : asked).push({ slot, wanted })
     }
   }
-  if (asked.length < QUERIES.min) asked.push(...twins.slice(0, queries - asked.length))
+  if (asked.length < survey.queries.min) asked.push(...twins.slice(0, queries - asked.length))
   if (asked.length === 0) return []
   const rows: CalibrationRow[] = []
-  for (const effort of EFFORTS) {
+  for (const effort of survey.efforts) {
     const found: (readonly number[])[] = []
     for (const { slot, wanted } of asked) {
       const query = Uint8Array.from(graph.vector(slot))

@@ -13,7 +13,7 @@
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
-import type { CalibrationRow } from './calibration.ts'
+import type { CalibrationRow } from './curves.ts'
 import { GROUP_SLOTS, type PackedKeys, SlotKeys } from './slot-keys.ts'
 
 const MAGIC = Buffer.from('ALXGRAPH', 'latin1')

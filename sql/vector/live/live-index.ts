@@ -326,7 +326,8 @@ export class LiveIndex implements VectorIndex {
     this.#calibration.restore(notes.calibration)
     // Earlier releases measured again only at twice the size.
     const calibrated = Math.min(notes.calibrated ?? notes.linked / 2, notes.linked)
-    this.#measuredSlots = this.#calibration.slots = notes.calibration.length === 0 ? 0 : calibrated
+    this.#calibration.slots = notes.calibration.length === 0 ? 0 : calibrated
+    this.#measuredSlots = this.#calibration.isComplete ? calibrated : 0
     this.#progress.builtAt = notes.builtAt
     this.#progress.buildMs = notes.buildMs
   }

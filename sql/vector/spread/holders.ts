@@ -8,7 +8,7 @@
  */
 import type { Key, NodeId, Timestamp } from '../../../storage/keys/brand.ts'
 import type { Route, Span } from '../../../storage/kv/kv.ts'
-import type { CalibrationRow } from '../live/calibration.ts'
+import type { CalibrationRow } from '../live/curves.ts'
 import type { VectorIndexSpec, VectorIndexStatus } from '../vector-index.ts'
 
 export interface Holders {
