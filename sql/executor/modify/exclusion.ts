@@ -89,7 +89,7 @@ export class ExclusionRun {
     })
   }
 
-  /** For each key of the index, where the entries lie among which all opponents are. */
+  /** For each key of the index, where the entries or rows lie among which all opponents are. */
   #ways(row: Row, key: Key, values: Row): readonly (readonly Place[])[] {
     const { terms, exclusion, space } = this.#index.writer
     if (terms === undefined) {
@@ -97,9 +97,12 @@ export class ExclusionRun {
       return [[prefixSpan(this.#index.bare)]]
     }
     const { settings } = this.#x.context
-    return terms.map((each, i) =>
-      spansOf((space.prefix + columnByte(i)) as Key, each.search(exclusion![i]!.strategy, values[i]!, settings)),
-    )
+    return terms.map((each, i) => {
+      const search = each.search(exclusion![i]!.strategy, values[i]!, settings)
+      // Many terms may be none, as in a text without trigrams: only the table has such rows.
+      if (search.kind === 'all' && each.manyTerms === true) return [prefixSpan(this.#table.prefix)]
+      return spansOf((space.prefix + columnByte(i)) as Key, search)
+    })
   }
 
   #beingPut(ways: readonly (readonly Span[])[], values: Row, own: Key | undefined): Opponent | undefined {
@@ -182,10 +185,11 @@ export class ExclusionRun {
     }
   }
 
-  /** The row that an entry stands for: an ordered index has its key as the value, one of terms behind the term. */
+  /** The row that an entry stands for: an ordered index has its key as the value, one of terms behind the term. A row is its own. */
   #rowOf(entry: Key, value: Buffer): Key {
     const { terms, space } = this.#index.writer
     if (terms === undefined) return value.latin1Slice() as Key
+    if (entry.startsWith(this.#table.prefix)) return entry
     return (this.#table.prefix + entry.slice(space.prefix.length + 1 + value[0]!)) as Key
   }
 }

@@ -1,0 +1,21 @@
+-- A text without trigrams has no entry in its index, and excludes its equals all the same.
+create extension pg_trgm;
+create extension btree_gist;
+create extension intarray;
+create table t (a text, exclude using gist (a gist_trgm_ops with =));
+insert into t values (''), ('!'), ('?'), ('word'), (null), (null);
+insert into t values ('');
+insert into t values ('+'), ('+');
+insert into t values ('!'), ('-') on conflict do nothing;
+update t set a = '!' where a = '?';
+update t set a = a;
+delete from t where a = '!';
+insert into t values ('!');
+create table two (id int primary key, n int, a text, exclude using gist (n with =, a gist_trgm_ops with =) where (id > 0));
+insert into two values (0, 1, '!'), (1, 1, '!'), (2, 2, '!'), (-1, 1, '!');
+insert into two values (3, 1, '!');
+update two set id = 9 where id = 1;
+alter table two add exclude using gist (a gist_trgm_ops with =);
+create table lists (a int[], exclude using gist (a with =));
+insert into lists values ('{}'), ('{1}');
+insert into lists values ('{}');
