@@ -22,7 +22,7 @@ export const BULK_FROM_NEW = 32
 
 /** Who takes locks: a transaction, or a session for advisory locks that outlive its transactions. */
 export class LockOwner {
-  /** Its transaction's, once that has one. */
+  /** Its transaction's, once that has one: whoever holds a row does. */
   number: TxnId | undefined
   /** 0 once the transaction is prepared: it belongs to no session then. */
   pid: number
@@ -33,8 +33,6 @@ export class LockOwner {
   readonly held: [string[], string[]] = [[], []]
   /** By table number: the modes that a transaction held of a target before it asked for one more, in order. */
   readonly grown: [Growth[], Growth[]] = [[], []]
-  /** Its place among all owners by their first row lock, which is when PostgreSQL numbers a transaction; 0 before. */
-  seniority = 0
   readonly #holdings: (Holding | undefined)[] = []
 
   constructor(pid: number, isSession = false) {
@@ -146,7 +144,6 @@ export class LockTable {
   #bulkTop = ''
   /** No target above it has an entry: ascending keys need not be hashed. */
   #entriesTop = ''
-  #owners = 0
   readonly #strongest: number
   /** Modes that others conflict with. */
   readonly #feared: number
@@ -164,7 +161,6 @@ export class LockTable {
   }
 
   acquire(owner: LockOwner, target: string, mode: number, policy: WaitPolicy): 'granted' | 'unavailable' | Wait {
-    if (this.number === 0) owner.seniority ||= ++this.#owners
     const entry = this.#entries.get(target)
     const bit = 1 << mode
     if (entry === undefined) {
@@ -441,7 +437,7 @@ export class LockTable {
 
   /**
    * Who keeps a wait from going on, as PostgreSQL tells it. Of those who wait for a row only the first waits for its holders,
-   * the most senior first, and the rest for those before them.
+   * the lowest number first, and the rest for those before them.
    */
   blockersOf(wait: Wait): LockOwner[] {
     const holders = this.holdersBefore(wait)
@@ -452,7 +448,7 @@ export class LockTable {
     return ahead.length > 0
       ? ahead.map(({ owner }) => owner)
       : holders.length > 0
-        ? holders.sort((a, b) => a.seniority - b.seniority).slice(0, 1)
+        ? holders.sort((a, b) => a.number! - b.number!).slice(0, 1)
         : earlier.map(({ owner }) => owner)
   }
 
