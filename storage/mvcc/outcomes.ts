@@ -19,7 +19,7 @@ export class Outcomes {
   readonly #pages = new Map<number, Uint8Array>()
   #recent: { readonly id: TxnId; readonly at: Timestamp }[] = []
   #recentMax = RECENT_MIN
-  readonly #inDoubt = new Set<number>()
+  readonly #inDoubt = new Set<TxnId>()
 
   constructor(first: number) {
     this.#first = first
@@ -54,7 +54,7 @@ export class Outcomes {
 
   /** Of a transaction that is over; undefined when nothing is known of it. */
   isCommitted(id: number): boolean | undefined {
-    if (id < this.#first || this.#inDoubt.has(id)) return undefined
+    if (id < this.#first || this.#inDoubt.has(id as TxnId)) return undefined
     const page = this.#pages.get(Math.floor(id / PAGE_BITS))
     return page !== undefined && (page[(id % PAGE_BITS) >> 3]! & (1 << (id & 7))) !== 0
   }
@@ -62,5 +62,7 @@ export class Outcomes {
   /** Those that a snapshot in use does not see although they began before it, and perhaps some later ones. */
   *after(at: Timestamp): Iterable<TxnId> {
     for (const each of this.#recent) if (each.at > at) yield each.id
+    // The next leader may yet show their rows.
+    yield* this.#inDoubt
   }
 }

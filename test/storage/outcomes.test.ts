@@ -68,3 +68,11 @@ test('the node that has left a commit in doubt does not call it aborted', async 
   await expect(answer).rejects.toMatchObject({ reason: { kind: 'commit-unknown' } })
   expect([kv.isCommitted(marks[0]!), kv.outcomeOf(id)]).toEqual([undefined, undefined])
 })
+
+test('a snapshot counts a commit in doubt as running: the next leader may show its rows', async () => {
+  const { kv, commit } = await open()
+  const { id, answer } = commit(new KvError({ kind: 'commit-unknown' }))
+  await expect(answer).rejects.toThrow()
+  const reader = kv.begin({ isolation: 'read-committed', readOnly: true, pid: 2, lockTimeoutMs: () => 0 })
+  expect(kv.unseenBy(reader).running).toEqual([id])
+})
