@@ -37,3 +37,9 @@ test.each([3, 30_000])('a field has the type of the first arm of its union, of %
   const rows = `SELECT ROW('a'::text) AS x UNION ALL SELECT ROW(n) FROM generate_series(1, ${count}) n`
   expect(await db.ask(`SELECT min(length((x).f1)), min((x).f1) FROM (${rows}) s`)).toBe('1|1\nSELECT 1')
 })
+
+test('a row of a named type does for a field that is any record', async () => {
+  await db.ask('CREATE TYPE single AS (n int)')
+  const rows = 'SELECT ROW(ROW(1)) AS x UNION ALL SELECT ROW(ROW(2)::single)'
+  expect(await db.ask(`SELECT (x).f1 FROM (${rows}) s`)).toBe('(1)\n(2)\nSELECT 2')
+})

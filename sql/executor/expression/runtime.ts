@@ -83,6 +83,8 @@ export function fieldAs(
 ): Value {
   const value = fieldOf(record, index)
   if (value === null) return null
+  // Any row will do, and none could be read from its text.
+  if (type === OID.record && value instanceof RecordValue) return value
   const found = (record as RecordValue).types[index] ?? type
   if (typmod < 0 && (found === type || x.catalog.cast(found, type)?.method === 'b')) return value
   const { context } = x
