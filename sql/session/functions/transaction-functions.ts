@@ -15,23 +15,43 @@ import { prolongSlice } from '../scheduler.ts'
 import { readCommit } from '../sqlstate-of.ts'
 import { ofSession } from './session-function.ts'
 
+/** A replica knows neither which numbers the primary has given, nor which of them are over. */
+function refuseOnReplica({ server }: Backend, name: string): void {
+  if (server.cluster?.isReplica === true)
+    throw sqlError('25006', `cannot execute ${name}() during recovery`, {
+      hint: 'Only the primary knows the numbers of transactions.',
+    })
+}
+
+/** Before a client is told how far the numbers have come: they are not to go back after a start. */
+function reserveNumbers({ server, kv }: Backend): void {
+  if (!server.isSnapshot) kv.reserveTxnIds()
+}
+
 /** Those whose client has been told their number. */
 const told = new WeakSet<Txn>()
 function transactionId(session: Backend): Int64 {
+  refuseOnReplica(session, 'pg_current_xact_id')
   const txn = session.transaction.ensure()
   const number = txn.takeNumber()
   if (told.has(txn)) return number
-  if (!session.server.isSnapshot) session.kv.reserveTxnIds()
+  reserveNumbers(session)
   told.add(txn)
   // Event stores draw from a sequence next, and count on both numbers rising together. In PostgreSQL they mostly do.
   prolongSlice()
   return number
 }
 
-const assignedId = (session: Backend): number | null => session.transaction.txn?.number ?? null
+function assignedId(session: Backend): number | null {
+  const number = session.transaction.txn?.number
+  if (number !== undefined) reserveNumbers(session)
+  return number ?? null
+}
 
 /** xmin:xmax:running. */
 function currentSnapshot(session: Backend): Value {
+  refuseOnReplica(session, 'pg_current_snapshot')
+  reserveNumbers(session)
   const txn = session.transaction.ensure()
   const hidden = session.server.kv.unseenBy(txn)
   const unseen = new Set<number>(hidden.running)
