@@ -64,7 +64,7 @@ async function cut(
   )
   const { ranges, count } = rows[0]!
   if (count < LARGE_ROWS) return undefined
-  if (key.length === 0) return 'has no primary key, and stays whole'
+  if (key.length === 0) return 'has no primary key, or a deferrable one, and stays whole'
   const columns = key.map((name) => `t.${quoted(name)}`)
   const text = `select ${columns.map((name) => `${name}::text`).join(', ')} from only ${table} t order by ${columns.join(', ')} offset $1 limit 1`
   let made = 0

@@ -60,7 +60,7 @@ const RIGHTS = [
      WHERE acl IS NOT NULL AND usual.grantee = owner
        AND NOT EXISTS (SELECT FROM aclexplode(acl) kept WHERE kept.grantee = owner AND kept.privilege_type = usual.privilege_type) ORDER BY turn, oid, 1`,
   `SELECT format('REVOKE ALL ON %s %s FROM PUBLIC', kind, name) FROM ${OBJECTS}
-     WHERE acl IS NOT NULL AND NOT (kind = 'SCHEMA' AND name = 'public' AND acl::text ~ '[{,]=U') ORDER BY turn, oid`,
+     WHERE CASE WHEN (kind, name) = ('SCHEMA', 'public') THEN coalesce(acl::text, '') !~ '[{,]=U' ELSE acl IS NOT NULL END ORDER BY turn, oid`,
   `SELECT format('GRANT %s ON %s %s TO %s', privilege_type, kind, name, ${GRANTEE}) FROM ${OBJECTS}, aclexplode(acl)
      WHERE grantee <> owner AND (kind, name, grantee, privilege_type) <> ('SCHEMA', 'public', 0, 'USAGE') ORDER BY turn, oid, 1`,
   `SELECT format('GRANT %s (%I) ON %s TO %s', privilege_type, attname, ${NAME}, ${GRANTEE})

@@ -73,6 +73,14 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     onTestFinished(() => client.end())
     return client
   }
+
+  test('a schema public that was made anew stays closed to others', { timeout: LIMIT_MS }, async () => {
+    await make('closed_schema', 'DROP SCHEMA public; CREATE SCHEMA public; CREATE TABLE t (a int)')
+    expect(await migrate('closed_schema').ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'closed_schema', "SELECT has_schema_privilege('pg_monitor', 'public', 'USAGE')")).toBe(
+      'f\n',
+    )
+  })
   const untilWaiting = (server: TestServer) =>
     until(async () => (await run(server, 'postgres', 'select 1 from pg_locks where not granted')) !== '')
   const leftAtSource = (database: string): Promise<string> =>
