@@ -128,6 +128,9 @@ export interface CursorState {
   since: ReadView | undefined
   /** On row `position`, from 1; 0 before the first, count + 1 after the last. */
   position: number
+  /** After which outsets (runs.ts) it was declared, and last fetched from. */
+  readonly openedAt: number
+  movedAt: number
   /** Order in which cursors were declared, for ROLLBACK TO SAVEPOINT. */
   readonly sequence: number
   /** Microseconds since 2000-01-01 UTC. */

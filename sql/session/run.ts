@@ -37,7 +37,7 @@ import type { Backend } from './backend.ts'
 import { currentRow } from './current-row.ts'
 import { PointExecution, type PointRead } from './point.ts'
 import { commandTag, newPortal, type Portal, whileActive } from './portal.ts'
-import type { Runs } from './runs.ts'
+import type { Outset, Runs } from './runs.ts'
 import { crowded, sliceOver } from './scheduler.ts'
 import type { Format, MaybePromise, Sink } from './session.ts'
 import {
@@ -123,6 +123,7 @@ export class Runner implements Runs {
   #pointExecution: PointExecution | undefined
   #writtenAhead: WrittenAhead | undefined
   doneOutside = 0
+  outsets = 0
   /** How many statements of functions run inside others. */
   #inside = 0
   /** The transaction before the first call of a function that cannot wait where it stands. */
@@ -148,6 +149,17 @@ export class Runner implements Runs {
     this.nextWrite = {}
   }
 
+  outset(): Outset {
+    return { number: ++this.outsets, doneOutside: this.doneOutside, drawn: this.#session.sequences.drawn.head }
+  }
+  returnTo({ number, doneOutside, drawn }: Outset): boolean {
+    const { transaction, sequences } = this.#session
+    if (doneOutside !== this.doneOutside || transaction.marked.some((each) => each.hasMovedSince?.(number)))
+      return false
+    sequences.drawn.returnTo(drawn)
+    return true
+  }
+
   restartable<T>(work: () => MaybePromise<T>, writes = false): MaybePromise<T> {
     const { transaction, mustAnswer } = this.#session
     // The statement around it is the one to run again.
@@ -164,12 +176,12 @@ export class Runner implements Runs {
   ): MaybePromise<T> {
     this.#suspensions = suspensions
     this.#beforeCalls = undefined
-    const { doneOutside } = this
+    const outset = this.outset()
     const again = (error: unknown): Promise<T> => {
       const { transaction, waits } = this.#session
       // What has committed on its way cannot begin anew.
-      const isPast = (txn !== undefined && transaction.txn !== txn) || doneOutside !== this.doneOutside
-      if (!(error instanceof Suspend) || isPast) throw unlessSuspend(error)
+      const isPast = txn !== undefined && transaction.txn !== txn
+      if (!(error instanceof Suspend) || isPast || !this.returnTo(outset)) throw unlessSuspend(error)
       const before = mark ?? this.#beforeCalls
       // At Parse or Bind: from now on it shows as active, and can be cancelled.
       if (!this.#session.running) this.#session.begin(this.#session.queryText, this.#session.sink)
@@ -582,7 +594,8 @@ export class Runner implements Runs {
   #rows(portal: Portal, maxRows: number, sink: Sink): MaybePromise<string | undefined> {
     let left = maxRows === 0 ? Number.POSITIVE_INFINITY : maxRows
     const before = portal.sent
-    const { doneOutside, nextWrite } = this
+    const { nextWrite } = this
+    const outset = this.outset()
     const emit = (): void =>
       withInterludes(() => {
         while (portal.pendingAt < portal.pending.length && left > 0) {
@@ -598,8 +611,7 @@ export class Runner implements Runs {
     }
     // Without a row sent it begins anew.
     const again = (error: unknown): MaybePromise<string | undefined> => {
-      if (!(error instanceof Suspend) || portal.sent > 0 || doneOutside !== this.doneOutside)
-        return broken(unlessSuspend(error))
+      if (!(error instanceof Suspend) || portal.sent > 0 || !this.returnTo(outset)) return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
         if (nextWrite.before !== undefined) this.#session.transaction.restart(nextWrite.before)
         this.#suspensions.rewind()
@@ -637,7 +649,7 @@ export class Runner implements Runs {
   /** Runs a statement that may have to be run again to its end, then gives its rows. */
   #toEnd(portal: Portal, maxRows: number, sink: Sink, ended?: () => void): MaybePromise<string | undefined> {
     const mark = this.#session.transaction.statementMark()
-    const { doneOutside } = this
+    const outset = this.outset()
     let rows: Portal['pending']
     let bytes: number
     /** What the heap cannot hold, where all rows are taken at once. Its file outlives the plan's. */
@@ -692,7 +704,7 @@ export class Runner implements Runs {
       portal.steps?.return(undefined)
       rest?.close()
       rest = undefined
-      if (error instanceof Suspend && doneOutside === this.doneOutside) {
+      if (error instanceof Suspend && this.returnTo(outset)) {
         return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
           this.#session.transaction.restart(mark)
           start()

@@ -5,6 +5,7 @@ import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import type { Execution, Instruments, MutableRow } from '../executor/operator.ts'
 import type { Wait } from '../executor/suspend.ts'
 import type { Value } from '../types/value.ts'
+import type { Drawn } from './drawn-values.ts'
 import type { PointRead } from './point.ts'
 import type { Portal } from './portal.ts'
 import type { Field, MaybePromise, Sink } from './session.ts'
@@ -30,10 +31,22 @@ export interface Named {
   runs: number
 }
 
+/** What no rollback takes back, as it was when a statement began. */
+export interface Outset {
+  readonly number: number
+  readonly doneOutside: number
+  readonly drawn: Drawn | undefined
+}
+
 /** Runs statements: run.ts. */
 export interface Runs {
   /** Counts what was done outside of the transaction and would be done twice: a statement cannot begin anew after it. */
   doneOutside: number
+  /** The number of the latest outset. */
+  readonly outsets: number
+  outset(): Outset
+  /** For a statement that is to begin anew; false: it cannot. */
+  returnTo(outset: Outset): boolean
   /** Runs one statement whole; gives its command tag. `simple`: fields are sent before the rows. `nested`: inside of another statement. */
   runStatement(
     statement: Statement,

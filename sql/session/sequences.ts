@@ -5,12 +5,14 @@
  *
  *     store: next = 33            memory: next = 7, reserved up to 32
  */
+
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import { sequenceKey } from '../../storage/keys/map.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import type { RelationRow, SequenceRow } from '../catalog/catalog.ts'
 import { sqlError } from '../types/error.ts'
 import type { Int64 } from '../types/value.ts'
+import { DrawnValues } from './drawn-values.ts'
 
 const PREFETCH = 32n
 
@@ -56,9 +58,7 @@ export class SequenceCache {
   /** On a replica the store changes without this process's doing. */
   readonly #isCopy: boolean
   readonly #states: Map<string, State>
-  /** What this session has got: currval, by sequence oid. */
-  readonly #current = new Map<Oid, Int64>()
-  #last: Oid | undefined
+  readonly drawn = new DrawnValues()
   /** The sequence asked last, which is mostly the one asked next. */
   #lastRow: RelationRow | undefined
   #lastState: State | undefined
@@ -118,9 +118,8 @@ export class SequenceCache {
   }
   /** The sequence was dropped: what the session remembers of it goes. */
   forget(sequence: Oid): void {
-    this.#current.delete(sequence)
+    this.drawn.set(sequence, undefined)
     this.#cached.delete(sequence)
-    if (this.#last === sequence) this.#last = undefined
   }
 
   /** The sequence was altered: the session takes no more of the values that it had taken beforehand. */
@@ -132,8 +131,7 @@ export class SequenceCache {
   nextval(row: RelationRow): Int64 {
     const sequence = row.sequence!
     const value = sequence.cache === 1 ? this.#advance(row, sequence) : this.#cachedValue(row, sequence)
-    this.#current.set(row.oid, value)
-    this.#last = row.oid
+    this.drawn.set(row.oid, value, row.oid)
     return value
   }
 
@@ -196,16 +194,17 @@ export class SequenceCache {
 
   /** Throws 55000 when this session has not used it. */
   currval(row: RelationRow): Int64 {
-    const value = this.#current.get(row.oid)
+    const value = this.drawn.of(row.oid)
     if (value === undefined)
       throw sqlError('55000', `currval of sequence "${row.name}" is not yet defined in this session`)
     return value
   }
   /** The sequence of the last nextval in this session and its value. */
   lastval(exists: (sequence: Oid) => boolean): { readonly sequence: Oid; readonly value: Int64 } {
-    const value = this.#last === undefined || !exists(this.#last) ? undefined : this.#current.get(this.#last)
+    const last = this.drawn.head?.last
+    const value = last === undefined || !exists(last) ? undefined : this.drawn.of(last)
     if (value === undefined) throw sqlError('55000', 'lastval is not yet defined in this session')
-    return { sequence: this.#last!, value }
+    return { sequence: last!, value }
   }
   setval(row: RelationRow, given: Int64, called: boolean): Int64 {
     const value = BigInt(given)
@@ -220,7 +219,7 @@ export class SequenceCache {
     Object.assign(state, wanted)
     this.#store(row, value, called)
     this.#cached.delete(row.oid)
-    if (called) this.#current.set(row.oid, given)
+    if (called) this.drawn.set(row.oid, given)
     return given
   }
   /** For pg_sequences and SELECT * FROM sequence: null when it was never used. */
@@ -231,8 +230,7 @@ export class SequenceCache {
   discard(): void {
     this.discards++
     this.#cached.clear()
-    this.#current.clear()
-    this.#last = undefined
+    this.drawn.returnTo(undefined)
   }
 }
 

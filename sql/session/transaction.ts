@@ -34,6 +34,8 @@ export interface Level {
 export interface Marked {
   mark(): number
   undoTo(mark: number): void
+  /** Something that was open before that outset (runs.ts) has been read or written on since, which `undoTo` does not undo. */
+  hasMovedSince?(outset: number): boolean
   /** What of it no other session could do at the commit, as PREPARE TRANSACTION says it. */
   keepsHere?(): string | undefined
   /** The transaction has committed: called before `undoTo(0)`. */

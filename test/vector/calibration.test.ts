@@ -189,7 +189,7 @@ describe('a calibration', () => {
         for (let i = 0; i < 40; i++) {
           const near = `select id from q order by (v <=> ${text(i)})`
           const truth = new Set((await db.rows(`${near} + 0 limit ${limit}`)).flat())
-          found += (await db.rows(`${near} limit ${limit}`)).filter(([id]) => truth.has(id)).length
+          found += (await db.rows(`${near} limit ${limit}`)).flat().filter((id) => truth.has(id)).length
         }
         expect(found / 40 / limit, `LIMIT ${limit}`).toBeGreaterThan(0.93)
       }

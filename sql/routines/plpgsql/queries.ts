@@ -264,7 +264,8 @@ export function* queryRows<F extends Asking>(
   if (writes.length > 0 && session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, writes)
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
-  const { suspensions, doneOutside, nextWrite } = session.runner
+  const { suspensions, nextWrite } = session.runner
+  const outset = session.runner.outset()
   if (mark !== undefined) session.runner.beforeWrite(mark)
   const { position } = suspensions
   for (;;) {
@@ -295,7 +296,7 @@ export function* queryRows<F extends Asking>(
       return prepared.fields === undefined ? x.affected : count
     } catch (thrown) {
       if (!(thrown instanceof Suspend) || (mark === undefined && count > 0)) throw thrown
-      if (doneOutside !== session.runner.doneOutside) throw unlessSuspend(thrown)
+      if (!session.runner.returnTo(outset)) throw unlessSuspend(thrown)
       // Something waits where nothing can: the statement runs again afterwards.
       yield* waitFor(session, thrown.promise)
       if (nextWrite.before !== undefined) session.transaction.restart(nextWrite.before)

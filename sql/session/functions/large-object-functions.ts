@@ -39,6 +39,9 @@ interface Opened {
   readonly mode: number
   readonly sequence: number
   at: number
+  /** After which outsets (runs.ts). */
+  readonly openedAt: number
+  movedAt: number
   readonly frozen: Frozen | undefined
 }
 
@@ -52,7 +55,9 @@ interface Frozen {
 class OpenObjects implements Marked {
   readonly #opened: (Opened | undefined)[] = []
   #sequence = 0
+  readonly #session: Backend
   constructor(session: Backend) {
+    this.#session = session
     session.transaction.marked.push(this)
   }
   mark(): number {
@@ -66,8 +71,16 @@ class OpenObjects implements Marked {
   open(object: number, mode: number, frozen: Frozen | undefined): number {
     const free = this.#opened.indexOf(undefined)
     const number = free < 0 ? this.#opened.length : free
-    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, frozen }
+    const openedAt = this.#session.runner.outsets
+    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, openedAt, movedAt: 0, frozen }
     return number
+  }
+  move(opened: Opened, to: number): void {
+    opened.at = to
+    opened.movedAt = this.#session.runner.outsets
+  }
+  hasMovedSince(outset: number): boolean {
+    return this.#opened.some((each) => each !== undefined && each.openedAt < outset && each.movedAt >= outset)
   }
   get(number: number): Opened {
     const opened = this.#opened[number]
@@ -175,7 +188,7 @@ function read(session: Backend, number: number, length: number): Uint8Array {
   const bytes = asOpened(session, opened, (row) =>
     readBytes(txn, session.databaseOid, opened.object, row, opened.at, Math.max(0, length), opened.frozen?.written),
   )
-  opened.at += bytes.length
+  openedBy(session).move(opened, opened.at + bytes.length)
   return bytes
 }
 
@@ -190,7 +203,7 @@ function openedToWrite(session: Backend, number: number): Opened {
 function write(session: Backend, number: number, bytes: Uint8Array): number {
   const opened = openedToWrite(session, number)
   put(session, opened.object, opened.at, bytes)
-  opened.at += bytes.length
+  openedBy(session).move(opened, opened.at + bytes.length)
   return bytes.length
 }
 
@@ -210,7 +223,7 @@ function seek(session: Backend, number: number, offset: Int64, whence: number): 
   if (from === undefined) throw sqlError('22023', `invalid whence setting: ${whence}`)
   const at = from + Number(offset)
   if (at < 0 || at > BYTES_MAX) throw sqlError('22023', `invalid large object seek target: ${at}`)
-  opened.at = at
+  openedBy(session).move(opened, at)
   return at
 }
 

@@ -91,6 +91,13 @@ class Cursors implements Marked {
   mark(): number {
     return this.last
   }
+  noteMoved(cursor: CursorState): void {
+    cursor.movedAt = this.#session.runner.outsets
+  }
+  hasMovedSince(outset: number): boolean {
+    const portals = this.#session.portals.values()
+    return portals.some(({ cursor }) => cursor !== undefined && cursor.openedAt < outset && cursor.movedAt >= outset)
+  }
   undoTo(mark: number): void {
     for (const portal of this.#session.portals.values()) {
       const { cursor } = portal
@@ -107,7 +114,10 @@ function cursorsOf(session: Backend): Cursors {
 
 export const nextSequence = (session: Backend): number => ++cursorsOf(session).last
 
-const newCursor = ({ text }: Statement, sequence: number): CursorState => ({
+const newCursor = (session: Backend, { text }: Statement, sequence: number): CursorState => ({
+  // A driver's portal is older than the statement that makes it a cursor.
+  openedAt: sequence === 0 ? 0 : session.runner.outsets,
+  movedAt: 0,
   hold: false,
   held: false,
   scroll: false,
@@ -174,7 +184,7 @@ function declare(
       })
   }
   const cursor: CursorState = {
-    ...newCursor(statement, nextSequence(session)),
+    ...newCursor(session, statement, nextSequence(session)),
     hold,
     scroll:
       has('scroll') ||
@@ -240,7 +250,7 @@ export function declareOverRows(
   const store = newStore(session)
   for (let from = 0; from < rows.length; from += PIECE) store.add(rows.slice(from, from + PIECE) as MutableRow[])
   const cursor = {
-    ...newCursor(statement, nextSequence(session)),
+    ...newCursor(session, statement, nextSequence(session)),
     scroll,
     rows: store,
     count: rows.length,
@@ -382,13 +392,14 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
   if (portal.cursor === undefined) {
     if (!portal.statement.isQuery) throw cannotRun(portal)
     portal.cursor = {
-      ...newCursor(portal.statement, 0),
+      ...newCursor(session, portal.statement, 0),
       complete: portal.done && portal.pendingAt >= portal.pending.length,
       count: portal.sent,
       position: portal.sent,
     }
   }
   if (portal.cursor.failed) throw cannotRun(portal)
+  cursorsOf(session).noteMoved(portal.cursor)
   const isMove = node.ismove === true
   const formats: readonly Format[] = portal.cursor.binary ? [1] : []
   const { sink, release } = holdingBack(call.sink, () => {
@@ -434,6 +445,7 @@ function holdingBack(to: Sink, describe: () => void): { readonly sink: Sink; rea
 export function nextAtHand(session: Backend, portal: Portal): Row | undefined | 'more' {
   const { cursor } = portal
   if (cursor === undefined || cursor.failed || portal.isActive === true) return 'more'
+  cursorsOf(session).noteMoved(cursor)
   let row: Row
   if (cursor.position < cursor.count) row = cursor.rows!.at(cursor.position - cursor.dropped)
   else if (cursor.complete) {
@@ -463,7 +475,7 @@ export function locksAsItGives(session: Backend, { prepared, execution, done, cu
 
 /** Makes it one, with a snapshot of now. */
 export async function openCursor(session: Backend, portal: Portal): Promise<void> {
-  const cursor = (portal.cursor = newCursor(portal.statement, 0))
+  const cursor = (portal.cursor = newCursor(session, portal.statement, 0))
   refuseGiven(session, portal.prepared!, portal.parameters)
   portal.prepared = fittedTo(session, portal.prepared!, portal.parameters)
   cursor.view = await session.runner.openPortal(portal)
