@@ -20,13 +20,17 @@ interface Name {
   readonly quoted: boolean
 }
 
+interface Addresses {
+  check(address: string, family: 'ipv4' | 'ipv6'): boolean
+}
+
 export interface HbaRule {
   readonly line: number
   readonly connection: HbaConnection
   readonly databases: readonly Name[]
   readonly users: readonly Name[]
   /** undefined: any address. */
-  readonly addresses: BlockList | undefined
+  readonly addresses: Addresses | undefined
   readonly method: HbaMethod
 }
 
@@ -91,7 +95,7 @@ function matchesDatabase(name: Name, question: HbaQuestion): boolean {
 export const plainAddress = (address: string): string =>
   address.startsWith('::ffff:') && isIP(address.slice(7)) === 4 ? address.slice(7) : (address.split('%')[0] ?? address)
 
-function inList(list: BlockList, address: string): boolean {
+function inList(list: Addresses, address: string): boolean {
   const plain = plainAddress(address)
   return list.check(plain, isIP(plain) === 6 ? 'ipv6' : 'ipv4')
 }
@@ -141,7 +145,8 @@ function tokenize(record: string, fail: Fail): readonly Field[] {
   let at = 0
   while (at < record.length) {
     const c = record[at]!
-    if (c === ' ' || c === '\t') {
+    // Also what editors leave unseen: a byte order mark, a no-break space.
+    if (/\s/.test(c)) {
       at++
       continue
     }
@@ -164,6 +169,7 @@ function tokenize(record: string, fail: Fail): readonly Field[] {
       if (token === '') quoted = true
       token += record.slice(at + 1, end)
       at = end + 1
+      if (record[at] === '"') token += '"'
     }
     const name = { text: token, quoted }
     if (continues) fields.at(-1)!.push(name)
@@ -187,7 +193,7 @@ function parseRecord(fields: readonly Field[], line: number, fail: Fail): HbaRul
   const users = take('role specification')
   for (const name of users) checkName(name, [], fail)
 
-  let addresses: BlockList | undefined
+  let addresses: Addresses | undefined
   if (connection !== 'local') {
     const field = take('IP address specification')
     if (field.length > 1) fail('multiple values specified for host address')
@@ -222,8 +228,10 @@ function checkName(name: Name, keywords: readonly string[], fail: Fail): void {
 }
 
 const FAMILY = { 4: 'ipv4', 6: 'ipv6' } as const
+/** Of ::ffff:0:0/96, where IPv6 has the IPv4 addresses. */
+const MAPPED_PREFIX_BITS = 96
 
-function parseAddress(name: Name, mask: string | undefined, fail: Fail): BlockList | undefined {
+function parseAddress(name: Name, mask: string | undefined, fail: Fail): Addresses | undefined {
   const text = name.text
   if (!name.quoted) {
     if (text === 'all') return undefined
@@ -255,7 +263,9 @@ function parseAddress(name: Name, mask: string | undefined, fail: Fail): BlockLi
       fail(`IP mask "${mask}" is not a run of ones followed by zeros, which is not supported`)
   }
   list.addSubnet(address, bits, FAMILY[version])
-  return list
+  if (version === 4 || bits >= MAPPED_PREFIX_BITS) return list
+  // To Node, every IPv4 address lies within ::/0.
+  return { check: (client, family) => family === 'ipv6' && list.check(client, family) }
 }
 
 /** 255.255.0.0 → 16, ffff:: → 16; undefined when the ones are not together. */
