@@ -218,10 +218,11 @@ interface Source {
 
 /** What was said as a setting and is an option. An option of that name in the same place is stronger. */
 function sorted(options: Raw, settings: SettingsSaid): Source {
-  const same = [...settings].flatMap(([name, said]) => (name in SAME ? [[SAME[name]!, said] as const] : []))
+  const optionOf = (name: string) => SAME[name.toLowerCase()]
+  const same = [...settings].flatMap(([name, said]) => (optionOf(name) ? [[optionOf(name)!, said] as const] : []))
   return {
     options: new Map<string, Said>([...same, ...options]),
-    settings: new Map([...settings].filter(([name]) => !(name in SAME))),
+    settings: new Map([...settings].filter(([name]) => optionOf(name) === undefined)),
   }
 }
 
@@ -310,8 +311,9 @@ export function readWhatIsRight(
     settings.set('max_connections', { ...said('max-connections')!, value: String(maxConnections) })
   const port = numberOf('port', 0, 65_535) ?? 5432
   const [tlsCert, tlsKey, tlsCa] = [pathOf('tls-cert'), pathOf('tls-key'), pathOf('tls-ca')]
-  const tls = attempt(() => tlsFiles(tlsCert, tlsKey, tlsCa, settings.get('ssl')))
-  settings.delete('ssl')
+  const ssl = [...settings.keys()].find((name) => name.toLowerCase() === 'ssl') ?? 'ssl'
+  const tls = attempt(() => tlsFiles(tlsCert, tlsKey, tlsCa, settings.get(ssl)))
+  settings.delete(ssl)
   const passwordFile = textOf('password-file')
   const config: Config = {
     port,
@@ -379,7 +381,7 @@ function firstPassword(file: string | undefined, variable: string | undefined): 
   if (file === undefined) return variable === '' ? undefined : variable
   let password: string
   try {
-    password = readFileSync(file, 'utf8').replace(/\r?\n$/, '')
+    password = readFileSync(file, 'utf8').replace(/^\ufeff|\r?\n$/g, '')
   } catch (error) {
     throw new ConfigError(`could not read the password file ${file}: ${(error as Error).message}`)
   }

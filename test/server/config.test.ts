@@ -224,3 +224,15 @@ test('what ALTER SYSTEM has written neither stops a start nor overrules a flag',
   const config = read(['--data', folder, '--config', file('[settings]\ntimezone = "EST"\n'), '-c', 'timezone=UTC'])
   expect([config.tlsCa, config.socketDir, ...config.settings.values()]).toEqual([undefined, undefined, 'UTC'])
 })
+
+test('settings that are options count in whichever case they are written', () => {
+  expect(read(['-c', 'HBA_File=rules', '--config', file('[settings]\nPort = 7')])).toMatchObject({
+    hba: 'rules',
+    port: 7,
+  })
+  expect(() => read(['-c', 'SSL=on'])).toThrow('wants a certificate')
+})
+
+test('a byte order mark is no part of the first password', () => {
+  expect(read(['--password-file', file('\ufeffsecret\r\n')]).firstPassword).toBe('secret')
+})
