@@ -10,7 +10,7 @@ import { settingDefinition } from '../../sql/session/settings/definitions.ts'
 import { type Layer, type Place, SessionSettings } from '../../sql/session/settings/settings.ts'
 import { SqlError } from '../../sql/types/error.ts'
 import type { Log } from '../monitoring/log.ts'
-import { type Config, ConfigError, systemFileOf } from './config.ts'
+import { type Config, ConfigError, systemFileOf, variableOfSetting } from './config.ts'
 import { alterSetting, writeSettings } from './system-file.ts'
 
 type Layers = ReadonlyMap<string, Layer>
@@ -109,7 +109,9 @@ export class ServerConfiguration implements Configuration {
   }
 
   alter(name: string, value: string | undefined): void {
-    alterSetting(this.#file, name, value)
+    // Options have fewer spellings than settings, and one that cannot be read keeps the server from starting.
+    const isOption = name === 'ssl' || variableOfSetting(name) !== undefined
+    alterSetting(this.#file, name, isOption && value !== undefined ? effective(name, [name, value]) : value)
   }
   alterNone(): void {
     writeSettings(this.#file, {})

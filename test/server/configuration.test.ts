@@ -149,3 +149,12 @@ test('ALTER SYSTEM refuses as PostgreSQL does', async () => {
   expect(await refused('alter system reset all')).toBe('42501 permission denied to perform ALTER SYSTEM RESET ALL')
   expect(await refused('select pg_reload_conf()')).toBe('42501 permission denied for function pg_reload_conf')
 })
+
+test('ALTER SYSTEM writes options so that the server can read them', async () => {
+  const run = await connect()
+  await run("alter system set max_connections = '0x40'")
+  await run("alter system set ssl = 'f'")
+  await server.stop()
+  await server.start()
+  expect(await (await connect())('show max_connections')).toEqual([['64']])
+})
