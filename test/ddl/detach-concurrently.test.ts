@@ -1,6 +1,7 @@
 /** DETACH PARTITION … CONCURRENTLY beside a transaction that has read the table. */
 import { expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
+import { openMemory, runScript } from './run.ts'
 
 test.each(['waited for', 'cancelled'])('others go on while a detach is %s', async (ending) => {
   const { ask, close } = await openEmbedded()
@@ -57,4 +58,31 @@ test('a cursor keeps the partition, also after DDL of its own transaction', asyn
     .toContain('SELECT 1')
   expect(await ask('fetch all c; commit', 'reader')).toBe('2\nFETCH 1\nCOMMIT')
   await detaching
+})
+
+test('a detach in a copy of the database does not bring a partition back', async () => {
+  const server = await openMemory()
+  onTestFinished(server.close)
+  const [admin, maker] = [await server.connect(), await server.connect('postgres', 'template1')]
+  await runScript(
+    maker,
+    `create table p (k int) partition by list (k); create table p1 partition of p for values in (1); insert into p values (1)`,
+  )
+  await maker.close()
+  await runScript(admin, 'create database one;\ncreate database two')
+  const open = async (database: string) => {
+    const session = await server.connect('postgres', database)
+    return (sql: string) => runScript(session, sql)
+  }
+  const [holder, detacher, reader, other] = await Promise.all([open('one'), open('one'), open('one'), open('two')])
+  const detach = 'alter table p detach partition p1 concurrently'
+  await holder('begin; table p')
+  const detaching = detacher(detach)
+  await expect.poll(() => reader('select count(*) from p'), { timeout: 60_000 }).toContain('count\n0')
+  await reader('begin isolation level repeatable read; table p')
+  await other(detach)
+  const seen = await reader('select count(k) from p; commit')
+  await holder('commit')
+  await detaching
+  expect(seen).toContain('count\n0')
 })

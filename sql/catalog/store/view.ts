@@ -40,7 +40,10 @@ import { commentName, nextVersion, type Objects, qualified, type Reference, type
 import { Premises } from './premises.ts'
 
 /** What came after a snapshot: the entries of an index, by its storage id, or the beginning of a partition's detach. */
-export type Unseen = number | `detach ${number}`
+export type Unseen = number | `detach ${number} ${number}`
+
+/** Copies of a template have the same oids. */
+export const detachOf = (database: Oid, partition: Oid): Unseen => `detach ${database} ${partition}`
 
 /** Where catalogs are published. */
 export interface CatalogOrigin {
@@ -111,7 +114,7 @@ export class CatalogView implements Catalog {
   }
 
   isLeftOut(partition: RelationRow): boolean {
-    return partition.detaching === true && this.#unread?.has(`detach ${partition.oid}`) !== true
+    return partition.detaching === true && this.#unread?.has(detachOf(this.databaseOid, partition.oid)) !== true
   }
 
   get version(): number {

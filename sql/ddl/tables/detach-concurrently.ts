@@ -11,6 +11,7 @@ import type { AlterTableCmd } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { ancestorsOf, columnsIn, partitionsBelow, partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { detachOf } from '../../catalog/store/view.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { mayCommitOnItsWay } from '../../session/control.ts'
 import { sqlError } from '../../types/error.ts'
@@ -40,9 +41,9 @@ export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command:
   keepBound(ddl, child)
   update(ddl, { ...current(ddl, child.oid), detaching: true })
   update(ddl, { ...current(ddl, parent.oid) })
-  const { hooks, server, kv } = ddl.session
+  const { hooks, server, kv, databaseOid } = ddl.session
   hooks.ended.push((committed) => {
-    if (committed) server.young.filled(`detach ${child.oid}`, kv.now(), kv.watermark())
+    if (committed) server.young.filled(detachOf(databaseOid, child.oid), kv.now(), kv.watermark())
   })
   await nextTransaction(ddl)
   await untilUnused(ddl.session, parent.oid)
