@@ -5,7 +5,6 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { typeName } from '../binder/binder.ts'
 import type { FunctionRow, NamespaceRow, RelationRow } from '../catalog/catalog.ts'
 import { withColumnGrants } from '../catalog/privileges/column-grants.ts'
-import { allows, securable } from '../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import { PUBLIC } from '../types/oids.ts'
 import { alterTag, checkKind, missing, requireColumn, withColumn } from './alter-target.ts'
@@ -37,6 +36,7 @@ import { keepSubscriptionOwner } from './foreign/subscriptions.ts'
 import { followedInTexts } from './kept-texts.ts'
 import { changeLargeObject, lockLargeObject, objectNumber, requireObjectOwner } from './large-objects.ts'
 import { NAMED_TYPES, ownNamed, partsOf, placeNamed } from './named-objects.ts'
+import { checkNewOwner } from './privileges/new-owners.ts'
 import { aclOwner, owned } from './privileges/owned-rows.ts'
 import { requireDatabase } from './privileges/roles.ts'
 import { moveOperator, ownOperator } from './routines/operators.ts'
@@ -61,15 +61,6 @@ const superuser = (ddl: Ddl): boolean => ddl.editor.role(roleOf(ddl))?.superuser
 
 // ── Owner ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** 42501 unless the new owner may have it: the current user belongs to it, and one of them may create in the schema. */
-function checkNewOwner(ddl: Ddl, owner: Oid, namespace: Oid | undefined): void {
-  if (superuser(ddl)) return
-  requireMember(ddl, owner)
-  if (namespace === undefined) return
-  if (!allows(ddl.editor, owner, securable(ddl.editor, 'namespace', namespace)!, 'C'))
-    requireRight(ddl, 'namespace', namespace, 'C')
-}
-
 export function changeOwner(ddl: Ddl, row: RelationRow, owner: Oid): void {
   if (row.owner === owner) return
   if (row.kind === 'i') {
@@ -87,7 +78,7 @@ export function changeOwner(ddl: Ddl, row: RelationRow, owner: Oid): void {
       detail: `Sequence "${row.name}" is linked to table "${ddl.editor.relation(linked.table)?.name}".`,
     })
   }
-  checkNewOwner(ddl, owner, row.namespace)
+  checkNewOwner(ddl, 'relation', row, owner)
   giveTo(ddl, row, owner)
 }
 
@@ -152,11 +143,7 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
   const kind = NAMED_TYPES[node.objectType!]
   if (kind !== undefined) {
     const row = ownNamed(ddl, kind, partsOf(node.object))
-    checkNewOwner(ddl, owner, row.namespace || undefined)
-    if (kind === 'foreign-data-wrapper' && !(superuser(ddl) && editor.role(owner)?.superuser))
-      throw sqlError('42501', `permission denied to change owner of foreign-data wrapper "${row.name}"`, {
-        hint: 'The owner of a foreign-data wrapper must be a superuser.',
-      })
+    checkNewOwner(ddl, kind, row, owner)
     editor.put(kind, owned(row, owner))
     return
   }
@@ -165,21 +152,14 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
       const row = requireSchema(ddl, stringNode(node.object)!)
       if (row.owner === owner) return
       requireOwner(ddl, row.owner, 'schema', row.name)
-      if (!superuser(ddl)) {
-        requireMember(ddl, owner)
-        requireRight(ddl, 'database', editor.databaseOid, 'C', `permission denied for database ${editor.databaseName}`)
-      }
+      checkNewOwner(ddl, 'namespace', row, owner)
       editor.put('namespace', owned(row, owner))
       return
     }
     case 'OBJECT_DATABASE': {
       const row = requireDatabase(ddl, stringNode(node.object)!)
       requireOwner(ddl, row.owner, 'database', row.name)
-      if (!superuser(ddl)) {
-        requireMember(ddl, owner)
-        if (editor.role(roleOf(ddl))?.createDatabase !== true)
-          throw sqlError('42501', 'permission denied to change owner of database')
-      }
+      checkNewOwner(ddl, 'database', row, owner)
       editor.put('database', owned(row, owner))
       return
     }
@@ -199,7 +179,7 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
         })
       if (row.owner === owner) return
       requireOwner(ddl, row.owner, 'type', typeName(binder(ddl), row.oid))
-      checkNewOwner(ddl, owner, row.namespace)
+      checkNewOwner(ddl, 'type', row, owner)
       if (relation !== undefined) update(ddl, owned(relation, owner))
       changeType(ddl, row.oid, { owner })
       return
@@ -207,16 +187,13 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
     case 'OBJECT_EVENT_TRIGGER': {
       const row = requireEventTrigger(editor, stringNode(node.object)!)
       requireOwner(ddl, row.owner, 'event trigger', row.name)
-      if (editor.role(owner)?.superuser !== true)
-        throw sqlError('42501', `permission denied to change owner of event trigger "${row.name}"`, {
-          hint: 'The owner of an event trigger must be a superuser.',
-        })
+      checkNewOwner(ddl, 'event-trigger', row, owner)
       editor.put('event-trigger', { ...row, owner })
       return
     }
     case 'OBJECT_STATISTIC_EXT': {
       const found = ownStatistics(ddl, node.object)
-      checkNewOwner(ddl, owner, found.object.namespace)
+      checkNewOwner(ddl, 'statistics-object', found.object, owner)
       changeStatistics(ddl, found, { owner })
       return
     }
@@ -230,18 +207,19 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
     }
     case 'OBJECT_PUBLICATION': {
       const row = ownPublication(ddl, stringNode(node.object)!)
+      checkNewOwner(ddl, 'publication', row, owner)
       editor.put('publication', { ...row, owner })
       return
     }
     case 'OBJECT_OPERATOR': {
       const row = ownOperator(ddl, node.object)
-      checkNewOwner(ddl, owner, row.namespace)
+      checkNewOwner(ddl, 'operator', row, owner)
       editor.put('operator', { ...row, owner })
       return
     }
     case 'OBJECT_COLLATION': {
       const row = ownCollation(ddl, node.object)
-      checkNewOwner(ddl, owner, row.namespace)
+      checkNewOwner(ddl, 'collation', row, owner)
       editor.put('collation', { ...row, owner })
       return
     }
@@ -251,7 +229,7 @@ function alterOwner(ddl: Ddl, node: AlterOwnerStmt): void {
     case 'OBJECT_AGGREGATE': {
       const row = ownRoutine(ddl, node.objectType!, node.object)
       if (row.owner === owner) return
-      checkNewOwner(ddl, owner, row.namespace)
+      checkNewOwner(ddl, 'function', row, owner)
       editor.put('function', owned(row, owner))
       return
     }

@@ -23,6 +23,7 @@ import { changeType } from '../types/types.ts'
 import { forgetDefaults } from './default-acl.ts'
 import { putSystemGrants } from './grant-targets.ts'
 import { revoke } from './grants.ts'
+import { checkNewOwner } from './new-owners.ts'
 import { ONLY_OWNED, owned } from './owned-rows.ts'
 
 export function registerOwned(): void {
@@ -135,7 +136,14 @@ async function leavePolicies(ddl: Ddl, role: Oid): Promise<ObjectAddress[]> {
 
 function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
   const { editor } = ddl
-  for (const row of [...editor.ownAll('namespace')]) if (row.owner === role) editor.put('namespace', owned(row, owner))
+  // Databases and schemas first: with them comes the right to have what is in them.
+  for (const kind of ['database', 'namespace', 'function', ...ONLY_OWNED, ...NAMED_KINDS] as const)
+    for (const row of [...(kind === 'database' ? editor.databases() : editor.ownAll(kind))]) {
+      if (row.owner !== role) continue
+      checkNewOwner(ddl, kind, row, owner)
+      editor.put(kind, owned({ ...row, owner: role }, owner))
+    }
+  // PostgreSQL asks nothing more for relations and types.
   for (const row of [...editor.ownAll('relation')])
     if (row.owner === role && standsAlone.relation(row)) giveTo(ddl, current(ddl, row.oid), owner)
   for (const row of [...editor.ownAll('type')]) {
@@ -144,14 +152,12 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
     if (relation !== undefined) update(ddl, owned(relation, owner))
     changeType(ddl, row.oid, { owner })
   }
-  for (const row of [...editor.ownAll('function')]) if (row.owner === role) editor.put('function', owned(row, owner))
-  for (const kind of [...ONLY_OWNED, ...NAMED_KINDS] as const)
-    for (const row of [...editor.ownAll(kind)])
-      if (row.owner === role) editor.put(kind, owned({ ...row, owner: role }, owner))
   for (const { oid, statisticsObjects = [] } of [...editor.ownAll('relation')])
-    for (const object of statisticsObjects)
-      if (object.owner === role) changeStatistics(ddl, { table: current(ddl, oid), object }, { owner })
-  for (const row of [...editor.databases()]) if (row.owner === role) editor.put('database', owned(row, owner))
+    for (const object of statisticsObjects) {
+      if (object.owner !== role) continue
+      checkNewOwner(ddl, 'statistics-object', object, owner)
+      changeStatistics(ddl, { table: current(ddl, oid), object }, { owner })
+    }
 }
 
 type Granted = RelationRow | TypeRow | FunctionRow | NamespaceRow | DatabaseRow | RowOf[NamedKind]
