@@ -44,14 +44,17 @@ const ofRole = ({ session }: Ddl, role: Oid): number[] =>
     .map(([object]) => object)
 
 /** DROP OWNED: those of the role go, and what it was granted on others. */
-export async function dropLargeObjects(ddl: Ddl, role: Oid): Promise<void> {
+export async function dropLargeObjects(
+  ddl: Ddl,
+  role: Oid,
+  revoked: (row: LargeObject, owner: Oid, name: string) => LargeObject,
+): Promise<void> {
   const { session } = ddl
   for (const object of ofRole(ddl, role)) {
     await lockLargeObject(ddl, object)
     const row = requireLargeObject(ddl, object, true)
     if (row.owner === role) removeObject(session.transaction.ensure(), session.databaseOid, object)
-    else if (row.acl !== undefined)
-      changeLargeObject(ddl, object, { ...row, acl: row.acl.filter((item) => !item.startsWith(`${role}=`)) })
+    else changeLargeObject(ddl, object, revoked(row, row.owner, `large object ${object}`))
   }
 }
 export async function reassignLargeObjects(ddl: Ddl, role: Oid, owner: Oid): Promise<void> {

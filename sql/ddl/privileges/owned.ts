@@ -7,7 +7,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { DatabaseRow, FunctionRow, NamespaceRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { NAMED_KINDS, type NamedKind } from '../../catalog/descriptors/named-objects.ts'
-import { parseAclItem } from '../../catalog/privileges/acl.ts'
+import { parseAclItem, rolesIn } from '../../catalog/privileges/acl.ts'
 import { grantableColumns, withColumnGrants } from '../../catalog/privileges/column-grants.ts'
 import { ownedBy as hasRightsOf } from '../../catalog/privileges/privileges.ts'
 import { allSystemGrants, SYSTEM_OWNER } from '../../catalog/privileges/system-grants.ts'
@@ -39,7 +39,7 @@ export function registerOwned(): void {
     }
     for (const role of roles) {
       revokeAll(ddl, role)
-      await dropLargeObjects(ddl, role)
+      await dropLargeObjects(ddl, role, revoking(ddl, role))
       targets.push(...(await leavePolicies(ddl, role)), ...ownedBy(ddl, role))
     }
     if (targets.length > 0) await drop(ddl, targets, node.behavior === 'DROP_CASCADE')
@@ -162,21 +162,34 @@ function reassign(ddl: Ddl, role: Oid, owner: Oid): void {
 
 type Granted = RelationRow | TypeRow | FunctionRow | NamespaceRow | DatabaseRow | RowOf[NamedKind]
 
-/** Takes away what the role was granted on anything here, and what it has granted on, through however many hands. */
-function revokeAll(ddl: Ddl, role: Oid): void {
-  const { editor } = ddl
-  const without = <T extends { readonly acl?: readonly string[] }>(row: T, owner: Oid): T => {
-    if (row.acl === undefined) return row
+type Revoked = <T extends { readonly acl?: readonly string[] }>(row: T, owner: Oid, name: string) => T
+
+/**
+ * Takes away what the role was granted, and what it has granted on, through however many hands. Who is not the object's owner takes
+ * back only their own grants to it.
+ */
+const revoking =
+  (ddl: Ddl, role: Oid): Revoked =>
+  (row, owner, name) => {
+    if (row.acl === undefined || !rolesIn(row.acl).includes(role)) return row
+    const actsFor = (other: Oid): boolean => hasRightsOf(ddl.editor, roleOf(ddl), other)
     let { acl } = row
     for (const { grantee, grantor, privileges } of row.acl.map(parseAclItem))
-      if (grantee === role || grantor === role) acl = revoke(owner, acl, grantee, grantor, privileges, false, true)
-    return acl === row.acl ? row : { ...row, acl }
+      if (actsFor(owner) ? grantee === role || grantor === role : grantee === role && actsFor(grantor))
+        acl = revoke(owner, acl, grantee, grantor, privileges, false, true)
+    if (acl !== row.acl) return { ...row, acl }
+    warning(ddl, '01006', `no privileges could be revoked for "${name}"`)
+    return row
   }
+
+function revokeAll(ddl: Ddl, role: Oid): void {
+  const { editor } = ddl
+  const without = revoking(ddl, role)
   const cleared = (row: RelationRow): RelationRow => {
-    const changed = grantableColumns(row).some((column) => without(column, row.owner) !== column)
-    return changed
-      ? withColumnGrants(without(row, row.owner), (column) => without(column, row.owner).acl)
-      : without(row, row.owner)
+    const whole = without(row, row.owner, row.name)
+    const left = new Map(grantableColumns(row).map((each) => [each.number, without(each, row.owner, row.name).acl]))
+    const isSame = grantableColumns(row).every(({ number, acl }) => left.get(number) === acl)
+    return isSame ? whole : withColumnGrants(whole, ({ number }) => left.get(number))
   }
   const put = (
     kind: 'relation' | 'type' | 'function' | 'namespace' | 'database' | NamedKind,
@@ -185,7 +198,7 @@ function revokeAll(ddl: Ddl, role: Oid): void {
     for (const row of [...rows]) {
       // What is the role's own goes or stays with its owner.
       if (row.owner === role) continue
-      const next = 'columns' in row ? cleared(row) : without(row, row.owner)
+      const next = 'columns' in row ? cleared(row) : without(row, row.owner, row.name)
       if (next !== row) editor.put(kind, next)
     }
   }
@@ -195,12 +208,10 @@ function revokeAll(ddl: Ddl, role: Oid): void {
   put('namespace', editor.ownAll('namespace'))
   for (const kind of NAMED_KINDS) put(kind, editor.ownAll(kind))
   for (const row of allSystemGrants(editor)) {
-    const { columns = [] } = row
-    if ([row, ...columns].some((each) => without(each, SYSTEM_OWNER) !== each))
-      putSystemGrants(ddl, {
-        ...without(row, SYSTEM_OWNER),
-        columns: columns.map((each) => without(each, SYSTEM_OWNER)).filter(({ acl }) => acl.length > 0),
-      })
+    const whole = without(row, SYSTEM_OWNER, row.name)
+    const columns = (row.columns ?? []).map((each) => without(each, SYSTEM_OWNER, row.name))
+    if (whole !== row || columns.some((each, i) => each !== row.columns?.[i]))
+      putSystemGrants(ddl, { ...whole, columns: columns.filter(({ acl }) => acl.length > 0) })
   }
   forgetDefaults(editor, role)
   put('database', editor.databases())
