@@ -405,7 +405,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
       if (constraint.type === 'c' && constraint.inheritance !== undefined && row.parents !== undefined)
         throw sqlError('42P16', `cannot rename inherited constraint "${constraint.name}"`)
       for (const each of constraint.type === 'c' && constraint.noInherit !== true
-        ? await lockFamily(ddl, row)
+        ? await lockFamily(ddl, row, requireRelationOwner)
         : [row.oid]) {
         const table = current(ddl, each)
         requireFree(table, name)
@@ -568,7 +568,7 @@ async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise
 
 /** In the table and in those that inherit from it. */
 async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: string): Promise<void> {
-  const family = await lockFamily(ddl, row)
+  const family = await lockFamily(ddl, row, requireRelationOwner)
   if (inheritedFromOutside(ddl, row, from) !== undefined)
     throw sqlError('42P16', `cannot rename inherited column "${from}"`)
   const synced = await noteUnseen(ddl, family)

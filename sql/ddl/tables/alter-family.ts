@@ -11,7 +11,17 @@ import { columnsIn, membersOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'
-import { binder, current, type Ddl, lockPartitions, lockRelation, notice, update } from '../context.ts'
+import {
+  type Allowed,
+  binder,
+  current,
+  type Ddl,
+  lockPartitions,
+  lockRelation,
+  notice,
+  requireRelationOwner,
+  update,
+} from '../context.ts'
 import { findColumn } from '../indexes/index-make.ts'
 import { type Adding, append, constraintNamed } from './constraint-rows.ts'
 import { addConstraint } from './constraints.ts'
@@ -33,22 +43,41 @@ export const REACHES_CHILDREN: ReadonlySet<Subtype> = new Set([
   'AT_ValidateConstraint',
 ])
 
+/** Throws 42501 for another role's table, and 0A000 for another session's. */
+export function requireAlterable(ddl: Ddl, table: RelationRow): void {
+  requireRelationOwner(ddl, table)
+  if (table.session !== undefined && table.session !== ddl.session.pid)
+    throw sqlError('0A000', 'cannot alter temporary tables of other sessions')
+}
+
+/** For what a parent's owner may do to anybody's child: give it its share of a key, or find that a rule holds. */
+export const anyChild: Allowed = () => {}
+
 /** Locks them: as the change has locked their parent. */
 export async function childrenOf(
   ddl: Ddl,
   table: RelationRow,
   mode: TableLockMode = 'access-exclusive',
+  allowed: Allowed = requireAlterable,
 ): Promise<readonly RelationRow[]> {
   for (const child of ddl.editor.children(table.oid)) await lockRelation(ddl, child.oid, mode)
   const children = ddl.editor.children(table.oid)
-  for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
+  for (const child of children) {
+    allowed(ddl, child)
+    requireNotInUse(ddl, child, 'ALTER TABLE')
+  }
   return children
 }
 
 /** The table and all below it, each once. */
-export async function lockFamily(ddl: Ddl, { oid }: RelationRow): Promise<ReadonlySet<RelationRow['oid']>> {
+export async function lockFamily(
+  ddl: Ddl,
+  { oid }: RelationRow,
+  allowed?: Allowed,
+): Promise<ReadonlySet<RelationRow['oid']>> {
   const family = new Set([oid])
-  for (const each of family) for (const child of await childrenOf(ddl, current(ddl, each))) family.add(child.oid)
+  for (const each of family)
+    for (const child of await childrenOf(ddl, current(ddl, each), 'access-exclusive', allowed)) family.add(child.oid)
   return family
 }
 
@@ -216,7 +245,7 @@ export async function addConstraintToAll(
 
 /** USING INDEX of a partitioned table: each partition's part of the index becomes its part of the key. */
 async function shareByParts(ddl: Ddl, table: RelationRow, node: Constraint, key: ConstraintRow): Promise<void> {
-  await lockFamily(ddl, table)
+  await lockFamily(ddl, table, anyChild)
   if (key.type === 'p') await shareNotNull(ddl, table.oid, key.columns)
   for (const part of ddl.editor.children(key.index!)) {
     const partition = current(ddl, part.index!.table)
@@ -229,11 +258,12 @@ async function shareByParts(ddl: Ddl, table: RelationRow, node: Constraint, key:
 /** Children inherit no primary key, but that its columns hold no NULLs. */
 async function shareNotNull(ddl: Ddl, oid: RelationRow['oid'], key: readonly number[]): Promise<void> {
   const parent = current(ddl, oid)
-  for (const member of await lockFamily(ddl, parent))
+  for (const member of await lockFamily(ddl, parent, anyChild))
     for (const number of key) {
       const table = current(ddl, member)
       const column = findColumn(table, parent.columns[number - 1]!.name)!
       if (column.notNull) continue
+      requireAlterable(ddl, table)
       await validateNotNull(ddl, table, column)
       update(ddl, withColumn(table, { ...column, notNull: true }))
     }
@@ -243,7 +273,7 @@ async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: Constrain
   const table = current(ddl, oid)
   if (only || (row.type !== 'c' && table.partitioning === undefined) || row.noInherit === true) return
   const mode = row.type === 'f' ? 'share-row-exclusive' : 'access-exclusive'
-  for (const { oid: child } of await childrenOf(ddl, table, mode)) {
+  for (const { oid: child } of await childrenOf(ddl, table, mode, row.type === 'c' ? requireAlterable : anyChild)) {
     // Keys are shared with all levels at once, and who names a partition further down has locked nothing above it.
     if (row.type !== 'c') await lockPartitions(ddl, child, mode)
     if (row.type === 'c') await shareCheck(ddl, table, child, row)

@@ -21,7 +21,6 @@ import {
   lockRelation,
   notice,
   openRelation,
-  requireRelationOwner,
   roleFrom,
   update,
 } from '../context.ts'
@@ -38,12 +37,14 @@ import { addColumn, alterTypes, type ColumnConstraint, dropColumn } from './alte
 import {
   addConstraintToAll,
   afterParentsDrop,
+  anyChild,
   checkFamily,
   childrenOf,
   inheritedFromOutside,
   lockFamily,
   REACHES_CHILDREN,
   refuseKeyColumn,
+  requireAlterable,
 } from './alter-family.ts'
 import { attachesTable, attachPartition, detachPartition, disinherit, inherit, isConcurrentDetach } from './attach.ts'
 import { bindDefault, makeOwnedSequence, nextvalOf } from './columns.ts'
@@ -127,6 +128,7 @@ export function registerAlterTable(): void {
       const ofColumns = commands.filter(({ subtype }) => subtype !== 'AT_ChangeOwner')
       const cascades = ofColumns.every(({ behavior }) => behavior === 'DROP_CASCADE')
       const typed = ofColumns.length === 0 ? [] : await typedTablesOf(ddl, row, cascades)
+      for (const table of typed) requireAlterable(ddl, table)
       const waiting: ColumnConstraint[] = []
       for (const { command, at } of ordered) {
         await addWaiting(ddl, row.oid, waiting, at)
@@ -151,12 +153,10 @@ const isOnly = (node: AlterTableStmt): boolean => node.relation!.inh !== true &&
 
 async function openAltered(ddl: Ddl, node: AlterTableStmt): Promise<RelationRow | undefined> {
   const row = await openRelation(ddl, node.relation!, lockOf(node), (_, found) => {
-    requireRelationOwner(ddl, found)
+    requireAlterable(ddl, found)
     checkKind(found, node.objtype ?? 'OBJECT_TABLE')
   })
   if (row === undefined) return missing(ddl, node.relation!, node.missing_ok === true)
-  if (row.session !== undefined && row.session !== ddl.session.pid)
-    throw sqlError('0A000', `cannot alter temporary tables of other sessions`)
   return row
 }
 
@@ -310,7 +310,12 @@ async function runOnAll(
   // A foreign key is about the partitions' rows, also with ONLY.
   if (only && validated?.type !== 'f') return
   if (validated?.noInherit === true || (validated?.type === 'f' && table.partitioning === undefined)) return
-  for (const child of await childrenOf(ddl, table, lockOf(node))) {
+  const holdsBelow =
+    command.subtype === 'AT_SetNotNull' &&
+    table.partitioning !== undefined &&
+    requireColumn(table, command.name!).notNull
+  const allowed = validated !== undefined || holdsBelow ? anyChild : requireAlterable
+  for (const child of await childrenOf(ddl, table, lockOf(node), allowed)) {
     // A partition's copy of a foreign key may have another name.
     const copy = validated && child.constraints.find(({ parent }) => parent === validated.oid)
     await runOnAll(ddl, child.oid, copy === undefined ? command : { ...command, name: copy.name }, node, false)
