@@ -9,7 +9,7 @@ import { countFromStart } from '../../access/row-numbers.ts'
 import { errorAt, namesOf } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite, sameExpression } from '../../plan/walk.ts'
+import { nodesOf, rewrite, sameExpression } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { setComment } from '../comment.ts'
 import {
@@ -373,9 +373,19 @@ const renumber = (e: Expression, numbers: ReadonlyMap<number, number>): Expressi
       : node,
   )
 
+/** The new table's rows are of another type. */
+function refuseWholeRow(tree: unknown, detail: string): void {
+  if (nodesOf(tree).some((node) => node.kind === 'var' && node.column === 0))
+    throw sqlError('0A000', 'cannot convert whole-row table reference', { detail })
+}
+
 function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Liked): void {
   for (const constraint of from.constraints) {
     if (constraint.type !== 'c') continue
+    refuseWholeRow(
+      constraint.check,
+      `Constraint "${constraint.name}" contains a whole-row reference to table "${from.name}".`,
+    )
     const { inheritance: _, ...own } = constraint
     const row: ConstraintRow = {
       ...own,
@@ -407,6 +417,8 @@ async function likeIndexes(ddl: Ddl, table: RelationRow, { from, numbers, option
   const columns: number[] = []
   for (const [old, number] of numbers) columns[old] = number
   for (const each of from.indexes) {
+    const { name, index } = current(ddl, each)
+    refuseWholeRow(index, `Index "${name}" contains a whole-row table reference.`)
     const made = copyIndex(ddl, from, each, table.oid, columns)
     const comment = ddl.editor.comment(CLASS.relation, each, 0)
     if ((options & LIKE.comments) !== 0 && comment !== undefined) setComment(ddl, CLASS.relation, made.oid, 0, comment)

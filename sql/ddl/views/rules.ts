@@ -49,7 +49,7 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
   if (table.kind !== 'r' && table.kind !== 'v') throw sqlError('42809', `relation "${table.name}" cannot have rules`)
   if (event === undefined) return createViewRule(ddl, table, node)
   const name = node.rulename!
-  if (name === '_RETURN') throw sqlError('42P17', `non-view rule for "${table.name}" must not be named "_RETURN"`)
+  refuseViewRuleName(table, name)
   const existing = table.rules?.find((each) => each.name === name)
   if (existing !== undefined && node.replace !== true)
     throw sqlError('42710', `rule "${name}" for relation "${table.name}" already exists`)
@@ -82,6 +82,10 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
   const uses = usesOfRule(ddl, table, rule)
   const rules = [...others, { ...rule, uses }].sort((a, b) => (a.name < b.name ? -1 : 1))
   update(ddl, { ...current(ddl, table.oid), rules })
+}
+
+function refuseViewRuleName(table: RelationRow, name: string): void {
+  if (name === '_RETURN') throw sqlError('42P17', `non-view rule for "${table.name}" must not be named "_RETURN"`)
 }
 
 /** That the rule leads to itself is the error of whoever meets it. */
@@ -184,8 +188,9 @@ export async function renameRule(ddl: Ddl, node: RenameStmt): Promise<void> {
   if (node.subname === '_RETURN' && table.view !== undefined)
     throw sqlError('42P17', 'renaming an ON SELECT rule is not allowed')
   const rule = requireRule(table, node.subname!)
-  if (table.rules?.some((each) => each.name === name))
+  if (table.rules?.some((each) => each.name === name) || (name === '_RETURN' && table.view !== undefined))
     throw sqlError('42710', `rule "${name}" for relation "${table.name}" already exists`)
+  refuseViewRuleName(table, name)
   update(ddl, withRule(table, { ...rule, name }))
 }
 

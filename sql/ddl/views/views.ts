@@ -194,6 +194,10 @@ function checkReplacement(ddl: Ddl, existing: RelationRow, columns: readonly Col
         `cannot change data type of view column "${before.name}" from ${typeName(b, before.type, before.typmod)} to ${typeName(b, now.type, now.typmod)}`,
       )
     }
+    if (now.collation !== before.collation) {
+      const [from, to] = [before, now].map(({ collation }) => ddl.editor.collation(collation)?.name)
+      throw sqlError('42P16', `cannot change collation of view column "${before.name}" from "${from}" to "${to}"`)
+    }
   })
 }
 
