@@ -26,6 +26,7 @@ import { PG_CATALOG } from '../types/oids.ts'
 import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import type { Ddl } from './context.ts'
+import { requireUsageIn } from './privileges/type-usage.ts'
 import {
   argumentEdits,
   columnEdits,
@@ -173,10 +174,11 @@ function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]
   return [...new Map(needed.map((each) => [`${each.classOid} ${each.object} ${each.sub}`, each])).values()]
 }
 
-/** Throws 42501: its maker has to have USAGE on the schemas of what it calls, and nobody is asked later. */
+/** Throws 42501: its maker has to have USAGE on its types and the schemas of what it calls, and nobody is asked later. */
 export function actionWithSchemas(ddl: Ddl, table: RelationRow, text: string): string {
   const { editor, session } = ddl
   const meaning = inAction(ddl, table, text)
+  requireUsageIn(ddl, meaning.queries)
   for (const { kind, object } of meaning.names) {
     const namespace = kind === 'function' || kind === 'operator' ? ROWS[kind](editor, object)!.namespace : PG_CATALOG
     if (namespace !== PG_CATALOG && !mayUseSchema(editor, session.userOid, namespace))

@@ -28,6 +28,7 @@ import {
   warning,
 } from './context.ts'
 import { nameAddition, objectName } from './names.ts'
+import { requireUsageIn } from './privileges/type-usage.ts'
 import { inChild } from './tables/inherit.ts'
 
 const KINDS: Readonly<Record<string, StatisticsObjectRow['kinds'][number]>> = {
@@ -94,6 +95,7 @@ function definitionOf(
   const expressions: Expression[] = []
   for (const { name, expr } of items) {
     const e = name === undefined ? bindTableExpression(binder(ddl), table, expr!, 'statistics') : undefined
+    requireUsageIn(ddl, e)
     if (e !== undefined && e.kind !== 'var') {
       if (items.length > 1) requireOrder(ddl, e.type, 'expression', 'multivariate statistics')
       expressions.push(e)

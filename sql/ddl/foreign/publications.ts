@@ -23,6 +23,7 @@ import {
   warning,
 } from '../context.ts'
 import { findColumn } from '../indexes/index-make.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 
 const CHANGES = ['insert', 'update', 'delete', 'truncate'] as const
 type Options = Pick<PublicationRow, 'publish' | 'viaRoot'>
@@ -132,6 +133,7 @@ async function membersOf(ddl: Ddl, publication: string, nodes: readonly Node[]):
     const where =
       whereClause &&
       (await bindLocked(ddl, (b) => bindTableCondition(b, table, whereClause, 'where', 'PUBLICATION WHERE')))[0]
+    requireUsageIn(ddl, where)
     if (tables.some((each) => each.table === table.oid)) {
       if (where !== undefined || columns.length > 0)
         throw sqlError('42710', `conflicting or redundant column lists for table "${table.name}"`)

@@ -25,6 +25,7 @@ import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { binder, current, type Ddl, isUpgraded, requireUpgraded, schemaNamed, update, warning } from '../context.ts'
 import { indexColumnNames } from '../names.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { classOptions } from '../tables/options.ts'
 import { isImmutable, readsSettings } from '../volatility.ts'
 import { checkVectorKeys, isVectorMethod } from './index-vector.ts'
@@ -110,6 +111,7 @@ export function keyOfElement(ddl: Ddl, table: RelationRow, element: IndexElem, m
     }
   } else {
     const written = settle(b, bindTableExpression(b, table, element.expr!, 'index expression'))
+    requireUsageIn(ddl, written)
     const e = withoutCollate(written)
     const name = columnName(element.expr!)
     const bare = e.kind === 'var' && e.column > 0 ? table.columns[e.column - 1] : undefined
@@ -179,6 +181,7 @@ function opclassOf(ddl: Ddl, type: Oid, names: readonly Node[] | undefined, meth
 
 export function bindPredicate(ddl: Ddl, table: RelationRow, node: Node): Expression {
   const predicate = bindTableCondition(binder(ddl), table, node, 'index predicate', 'WHERE')
+  requireUsageIn(ddl, predicate)
   requireImmutable(ddl, predicate, 'predicate')
   return predicate
 }

@@ -25,8 +25,9 @@ import type { Expression } from '../../plan/expression.ts'
 import { some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { binder, claimRelationName, type Ddl, qualifiedName, requireRight } from '../context.ts'
+import { binder, claimRelationName, type Ddl, qualifiedName } from '../context.ts'
 import { chooseRelationName } from '../names.ts'
+import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { putSequence, sequenceOptions } from '../sequence-options.ts'
 import { isImmutable } from '../volatility.ts'
 
@@ -63,7 +64,7 @@ export function columnType(
   if (setOf) throw errorAt(b, '42P16', `column "${name}" cannot be declared SETOF`, node.location)
   checkColumnType(ddl, name, type, rowType === undefined ? [] : [rowType])
   const row = ddl.editor.typeRow(type)!
-  if (type >= 16384) requireRight(ddl, 'type', type, 'U', `permission denied for type ${typeName(b, type)}`)
+  requireTypeUsage(ddl, type)
   let collation = row.collation
   if (collate !== undefined) {
     if (row.collation === 0) throw sqlError('42804', `collations are not supported by type ${typeName(b, type)}`)
@@ -313,6 +314,7 @@ export function bindDefault(ddl: Ddl, column: ColumnRow, node: Node): Expression
   const result = coerceTo(b, e, column.type, column.typmod, 'assignment', 'implicit')
   if (result.kind === 'const' && result.value === null && ddl.editor.typeRow(column.type)?.kind !== 'd')
     return undefined
+  requireUsageIn(ddl, result)
   return result
 }
 
@@ -343,5 +345,6 @@ function bindGenerated(ddl: Ddl, table: RelationRow, column: ColumnRow, node: No
       },
     )
   }
+  requireUsageIn(ddl, e)
   return coerceTo(b, e, column.type, column.typmod, 'assignment', 'implicit')
 }

@@ -27,6 +27,7 @@ import {
 } from '../context.ts'
 import { findColumn, includeColumns, keyOfColumn, putIndex } from '../indexes/index-make.ts'
 import { chooseConstraintName, chooseRelationName, nameAddition } from '../names.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { type Adding, append, constraintNamed, requireFree } from './constraint-rows.ts'
 import { addExclusion } from './exclusion.ts'
 import { addReferencedParts } from './foreign-parts.ts'
@@ -63,6 +64,7 @@ export const addConstraint = (
 async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Adding): Promise<ConstraintRow> {
   const table = current(ddl, tableOid)
   const check = bindTableCondition(binder(ddl), table, node.raw_expr!, 'check', 'CHECK')
+  requireUsageIn(ddl, check)
   const named = node.conname !== undefined && node.conname !== ''
   const known = named ? constraintNamed(table, node.conname!) : undefined
   if (known?.inheritance?.local === false && sameExpression(known.check, check))

@@ -27,6 +27,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { binder, type Ddl, schemaNamed } from '../context.ts'
 import { findColumn } from '../indexes/index-make.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { isImmutable } from '../volatility.ts'
 
 const STRATEGIES = {
@@ -112,6 +113,7 @@ function findKeyColumn(ddl: Ddl, table: RelationRow, { name, location }: Partiti
 function fromExpression(ddl: Ddl, table: RelationRow, element: PartitionElem) {
   const b = binder(ddl)
   const e = settle(b, bindTableExpression(b, table, element.expr!, 'partition key'))
+  requireUsageIn(ddl, e)
   const refuse = (message: string) => errorAt(b, '42P17', message, element.location)
   const bare = e.kind === 'var' && e.column > 0 ? table.columns[e.column - 1] : undefined
   some(e, (node) => {

@@ -6,6 +6,7 @@ import type { PolicyCommand, PolicyRow, RelationRow } from '../../catalog/catalo
 import type { Expression } from '../../plan/expression.ts'
 import { sqlError } from '../../types/error.ts'
 import { binder, type Ddl, defineDdl, requireOpen, requireRelationOwner, roleFrom, update } from '../context.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 
 const COMMANDS: Readonly<Record<string, PolicyCommand>> = {
   all: '*',
@@ -107,7 +108,10 @@ function part(
   name: 'using' | 'check',
   node: Node | undefined,
 ): { readonly using?: Expression; readonly check?: Expression } {
-  return node === undefined ? {} : { [name]: bindTableCondition(binder(ddl), table, node, 'policy', 'POLICY') }
+  if (node === undefined) return {}
+  const condition = bindTableCondition(binder(ddl), table, node, 'policy', 'POLICY')
+  requireUsageIn(ddl, condition)
+  return { [name]: condition }
 }
 
 export function withoutPolicy(table: RelationRow, policy: Oid): RelationRow {

@@ -19,7 +19,6 @@ import {
   current,
   type Ddl,
   defineDdl,
-  hasRight,
   KIND_WORDS,
   noRelation,
   notice,
@@ -31,6 +30,7 @@ import {
 } from '../context.ts'
 import { growGraph } from '../drop/dependency-graph.ts'
 import { copyIndex } from '../indexes/index-copy.ts'
+import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { copyStatistics } from '../statistics.ts'
 import { freeTypeName, putRowType } from '../types/types.ts'
 import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './columns.ts'
@@ -239,6 +239,7 @@ export function putTable(
     Partial<RelationRow>,
 ): RelationRow {
   freeTypeName(ddl, given.namespace, given.name, true)
+  for (const { type } of given.columns) requireTypeUsage(ddl, type)
   const row: RelationRow = { kind: 'r', storageId: ddl.editor.nextStorageId(), constraints: [], indexes: [], ...given }
   update(ddl, row)
   const counted = ddl.session.counters.relation(row.oid)
@@ -289,7 +290,8 @@ async function like(
       detail: `This operation is not supported for ${KIND_WORDS[from.kind] === 'index' ? 'indexes' : `${KIND_WORDS[from.kind]}s`}.`,
     })
   }
-  if (from.kind !== 'c' && !hasRight(ddl, 'relation', from.oid, 'r')) requireRight(ddl, 'relation', from.oid, 'r')
+  if (from.kind === 'c') requireTypeUsage(ddl, from.rowType)
+  else requireRight(ddl, 'relation', from.oid, 'r')
   const options = clause.options ?? 0
   const numbers = new Map<number, number>()
   let next = drafts.length + 1
@@ -307,6 +309,7 @@ async function like(
         column.generated === undefined &&
         column.identity === undefined &&
         (options & LIKE.defaults) !== 0)
+    if (withDefault) requireUsageIn(ddl, column.default)
     add({
       row: {
         number,
@@ -386,6 +389,7 @@ function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Li
       constraint.check,
       `Constraint "${constraint.name}" contains a whole-row reference to table "${from.name}".`,
     )
+    requireUsageIn(ddl, constraint.check)
     const { inheritance: _, ...own } = constraint
     const row: ConstraintRow = {
       ...own,
@@ -419,6 +423,7 @@ async function likeIndexes(ddl: Ddl, table: RelationRow, { from, numbers, option
   for (const each of from.indexes) {
     const { name, index } = current(ddl, each)
     refuseWholeRow(index, `Index "${name}" contains a whole-row table reference.`)
+    requireUsageIn(ddl, index)
     const made = copyIndex(ddl, from, each, table.oid, columns)
     const comment = ddl.editor.comment(CLASS.relation, each, 0)
     if ((options & LIKE.comments) !== 0 && comment !== undefined) setComment(ddl, CLASS.relation, made.oid, 0, comment)

@@ -37,6 +37,7 @@ import {
   stringNode,
   update,
 } from '../context.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { copyTriggers } from './partitions.ts'
 import { isOfSync, syncState } from './sync-switches.ts'
 
@@ -231,6 +232,7 @@ function conditionOf(
 ): Expression | undefined {
   if (node.whenClause === undefined) return undefined
   const when = bindTriggerCondition(binder(ddl), table, node.whenClause)
+  requireUsageIn(ddl, when)
   const uses = (relation: number, column: (number: number) => boolean = () => true): boolean =>
     some(when, (e) => e.kind === 'var' && e.relation === relation && column(e.column))
   const refuse = (what: string, fields = {}) => sqlError('42P17', what, fields)

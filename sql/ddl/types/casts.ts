@@ -10,6 +10,7 @@ import { ownedBy } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { binder, type Ddl, defineDdl, itemsOf, roleOf, warning } from '../context.ts'
+import { requireTypeUsage } from '../privileges/type-usage.ts'
 import { requireRoutine } from '../routines/routine-names.ts'
 
 const CONTEXTS: Readonly<Record<string, CastRow['context']>> = {
@@ -36,6 +37,7 @@ function createCast(ddl: Ddl, node: CreateCastStmt): void {
   if (target.kind === 'p') throw sqlError('42809', `target data type ${to} is a pseudo-type`)
   if (!ownedBy(editor, roleOf(ddl), source.owner) && !ownedBy(editor, roleOf(ddl), target.owner))
     throw sqlError('42501', `must be owner of type ${from} or type ${to}`)
+  for (const type of [source, target]) requireTypeUsage(ddl, type.oid)
   for (const [row, word] of [
     [source, 'source'],
     [target, 'target'],

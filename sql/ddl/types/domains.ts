@@ -33,12 +33,12 @@ import {
   notice,
   qualifiedName,
   requireOwner,
-  requireRight,
   roleOf,
 } from '../context.ts'
 import { lockOf, lockToDrop } from '../drop/dependency-locks.ts'
 import { drop } from '../drop/drop.ts'
 import { constraintNameTaken, objectName } from '../names.ts'
+import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
 import { objectNamespace } from '../tables/temporary.ts'
@@ -116,7 +116,7 @@ async function createDomain(ddl: Ddl, node: CreateDomainStmt): Promise<void> {
   const base = ddl.editor.typeRow(resolved.type)!
   if (base.kind === 'p' || resolved.setOf)
     throw sqlError('42804', `"${namesOf(node.typeName!.names).join('.')}" is not a valid base type for a domain`)
-  requireRight(ddl, 'type', base.oid, 'U', `permission denied for type ${typeName(b, base.oid)}`)
+  requireTypeUsage(ddl, base.oid)
   let { collation } = base
   if (node.collClause !== undefined) {
     collation = findCollation(b, namesOf(node.collClause.collname))
@@ -215,6 +215,7 @@ function newCheck(ddl: Ddl, domain: TypeRow, node: Constraint, validated: boolea
     throw sqlError('42710', `constraint "${node.conname}" for domain "${domain.name}" already exists`)
   const name = named ? node.conname! : chooseName(ddl, domain)
   const check = bindTableCondition(binder(ddl), valueColumn(ddl, domain), node.raw_expr!, 'check', 'CHECK')
+  requireUsageIn(ddl, check)
   return { oid: ddl.editor.nextOid(), name, check, validated }
 }
 

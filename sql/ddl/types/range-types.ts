@@ -19,6 +19,7 @@ import {
   schemaNamed,
 } from '../context.ts'
 import { cutName } from '../names.ts'
+import { requireTypeUsage } from '../privileges/type-usage.ts'
 import { objectNamespace } from '../tables/temporary.ts'
 import { freeTypeName, putRangeType } from './types.ts'
 
@@ -70,6 +71,7 @@ async function createRange(ddl: Ddl, node: CreateRangeStmt): Promise<void> {
   if (of === undefined || !('TypeName' in of)) throw sqlError('42601', 'type attribute "subtype" is required')
   const subtype = ddl.editor.typeRow(resolveTypeName(b, of.TypeName).type)!
   if (subtype.kind === 'p') throw sqlError('42804', `range subtype cannot be ${typeName(b, subtype.oid)}`)
+  requireTypeUsage(ddl, subtype.oid)
   const multirange = multirangeName(ddl, name, namespace.oid, given.get('multirange_type_name'))
   await lockName(ddl, 'type', { name: multirange.name, namespace: multirange.namespace })
   const opclass = opclassOf(ddl, subtype, given.get('subtype_opclass'))

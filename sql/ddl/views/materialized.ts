@@ -28,6 +28,7 @@ import {
   shownName,
   update,
 } from '../context.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { firstRow, fullName, ownQuery, runFill } from '../query.ts'
 import { optionList } from '../tables/options.ts'
 import { fillIndex, refuseOlderReaders, replaceStorage } from '../tables/storage.ts'
@@ -48,6 +49,7 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
     return bind(context, node.query!)
   })
   const query = settled(ddl, bound)
+  requireUsageIn(ddl, query)
   if (query.ctes.some((cte) => cte.query.command !== 'select'))
     throw sqlError('0A000', 'materialized views must not use data-modifying statements in WITH')
   if ([...b.relationsUsed].some((each) => ddl.editor.relation(each)?.session !== undefined))

@@ -23,6 +23,7 @@ import {
   update,
 } from '../context.ts'
 import { actionWithSchemas, usesOfRule } from '../kept-texts.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -60,6 +61,7 @@ async function createRule(ddl: Ddl, node: RuleStmt, createViewRule: ViewRule): P
     node.whereClause === undefined
       ? undefined
       : (await bindLocked(ddl, (b) => bindRuleCondition(b, table, node.whereClause!, ONLY_ROW[event])))[0]
+  requireUsageIn(ddl, when)
   const rule: RuleRow = {
     oid: existing?.oid ?? ddl.editor.nextOid(),
     name,

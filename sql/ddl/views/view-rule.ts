@@ -8,6 +8,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import type { ColumnInfo } from '../../plan/query.ts'
 import { sqlError } from '../../types/error.ts'
 import { binder, bindLocked, type Ddl } from '../context.ts'
+import { requireUsageIn } from '../privileges/type-usage.ts'
 import { firstRow, fullName, ownQuery } from '../query.ts'
 import { removeStorage } from '../tables/storage.ts'
 import { redefineView, settled } from './views.ts'
@@ -23,6 +24,7 @@ export async function createViewRule(ddl: Ddl, row: RelationRow, node: RuleStmt)
   )
     throw sqlError('0A000', 'rules on SELECT must have action INSTEAD SELECT')
   const query = settled(ddl, (await bindLocked(ddl, (b) => bind(b, select)))[0])
+  requireUsageIn(ddl, query)
   if (query.ctes.some((cte) => cte.query.command !== 'select'))
     throw sqlError('0A000', 'rules on SELECT must not contain data-modifying statements in WITH')
   if (node.whereClause !== undefined)

@@ -25,6 +25,7 @@ import {
   roleOf,
   update,
 } from '../context.ts'
+import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { checkColumnType } from '../tables/columns.ts'
 import { optionList } from '../tables/options.ts'
 import { prepareTemporary } from '../tables/temporary.ts'
@@ -46,6 +47,7 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
   if (select.SelectStmt.intoClause !== undefined) throw sqlError('0A000', 'views must not contain SELECT INTO')
   const [bound, b] = await bindLocked(ddl, (context) => bind(context, select))
   let query = settled(ddl, bound)
+  requireUsageIn(ddl, query)
   if (query.ctes.some((cte) => cte.query.command !== 'select'))
     throw sqlError('0A000', 'views must not contain data-modifying statements in WITH')
   const names = namesOf(node.aliases)
@@ -57,6 +59,7 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
     targets: query.targets.map((target) => (target.junk ? target : { ...target, name: names[next++] ?? target.name })),
   }
   const columns = columnsFrom(ddl, outputColumns(query), true)
+  for (const { type } of columns) requireTypeUsage(ddl, type)
 
   let name = node.view!
   const usesTemporary = [...b.relationsUsed].some((each) => ddl.editor.relation(each)?.session !== undefined)
