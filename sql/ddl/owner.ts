@@ -38,7 +38,7 @@ import { changeLargeObject, lockLargeObject, objectNumber, requireObjectOwner } 
 import { NAMED_TYPES, ownNamed, partsOf, placeNamed } from './named-objects.ts'
 import { checkNewOwner } from './privileges/new-owners.ts'
 import { aclOwner, owned } from './privileges/owned-rows.ts'
-import { requireDatabase } from './privileges/roles.ts'
+import { refuseReserved, requireDatabase } from './privileges/roles.ts'
 import { moveOperator, ownOperator } from './routines/operators.ts'
 import { isRoutineKind, requireCallable } from './routines/routine-names.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
@@ -451,10 +451,8 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
       const row = requireRole(ddl, node.subname!)
       if (row.oid === ddl.session.sessionUser) throw sqlError('0A000', 'session user cannot be renamed')
       if (row.oid === ddl.session.userOid) throw sqlError('0A000', 'current user cannot be renamed')
-      if (name.startsWith('pg_'))
-        throw sqlError('42939', `role name "${name}" is reserved`, {
-          detail: 'Role names starting with "pg_" are reserved.',
-        })
+      refuseReserved(row.name)
+      refuseReserved(name)
       if (editor.roleByName(name) !== undefined) throw sqlError('42710', `role "${name}" already exists`)
       const me = editor.role(roleOf(ddl))
       if (me?.superuser !== true && (row.superuser || me?.createRole !== true))

@@ -13,7 +13,7 @@ import { grantsOn, grantsOnParameter, SYSTEM_OWNER } from './system-grants.ts'
 const PG_CATALOG = oid(11)
 const READ_ALL_DATA = oid(6181)
 const WRITE_ALL_DATA = oid(6182)
-const DATABASE_OWNER = oid(6171)
+export const DATABASE_OWNER = oid(6171)
 
 /**
  * The role and every role it belongs to, directly or not. `inherited`: only those whose privileges it has without SET

@@ -3,7 +3,7 @@
 import type { Node, VariableSetStmt } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { RoleRow } from '../../catalog/catalog.ts'
-import { maySet, memberships } from '../../catalog/privileges/privileges.ts'
+import { DATABASE_OWNER, maySet, memberships } from '../../catalog/privileges/privileges.ts'
 import type { Amendment } from '../../catalog/store/editor.ts'
 import { listText } from '../../session/control.ts'
 import { isMd5Verifier, makeMd5Verifier, makeScramVerifier, parseScramVerifier } from '../../session/scram-verifier.ts'
@@ -24,7 +24,9 @@ const FLAGS = {
   bypassrls: 'bypassRls',
 } as const
 
-const me = (ddl: Ddl): RoleRow => ddl.editor.role(roleOf(ddl))!
+/** A session outlives its role, without any of its rights. */
+const me = (ddl: Ddl): Pick<RoleRow, 'oid' | 'superuser' | 'createRole'> =>
+  ddl.editor.role(roleOf(ddl)) ?? { oid: roleOf(ddl), superuser: false, createRole: false }
 
 function truth(arg: Node | undefined): boolean {
   if (arg === undefined) return true
@@ -113,11 +115,10 @@ function mayAlter(ddl: Ddl, role: RoleRow, change: Partial<RoleRow>): void {
 const tokensIn = (settings: readonly string[]): string =>
   settings.filter((each) => /^alopex_token\./i.test(each)).join('\0')
 
-function reserved(name: string): void {
-  if (name.startsWith('pg_'))
-    throw sqlError('42939', `role name "${name}" is reserved`, {
-      detail: 'Role names starting with "pg_" are reserved.',
-    })
+const UNALTERABLE = 'Cannot alter reserved roles.'
+
+export function refuseReserved(name: string, detail = 'Role names starting with "pg_" are reserved.'): void {
+  if (name.startsWith('pg_')) throw sqlError('42939', `role name "${name}" is reserved`, { detail })
   if (name === 'public' || name === 'none') throw sqlError('42939', `role name "${name}" is reserved`)
 }
 
@@ -133,7 +134,7 @@ export function registerRoles(): void {
     if (change.bypassRls === true && !self.superuser)
       throw sqlError('42501', 'must be superuser to create bypassrls users')
     if (!self.createRole && !self.superuser) throw sqlError('42501', 'permission denied to create role')
-    reserved(name)
+    refuseReserved(name)
     await lockName(ddl, 'role', { name })
     if (ddl.editor.roleByName(name) !== undefined) throw sqlError('42710', `role "${name}" already exists`)
     const grantor = roleOf(ddl)
@@ -165,6 +166,7 @@ export function registerRoles(): void {
     const role = ddl.editor.role(roleFrom(ddl, node.role!))!
     const options = roleOptions(ddl, node.options, role.name)
     const { change } = options
+    if (!options.names.has('rolemembers')) refuseReserved(role.name, UNALTERABLE)
     const onlyPassword = [...options.names].every((each) => each === 'password') && role.oid === roleOf(ddl)
     if (!onlyPassword) mayAlter(ddl, role, change)
     amend(ddl, role.oid, 'attributes', (now) => {
@@ -247,6 +249,7 @@ export function registerRoles(): void {
       node.database === undefined || node.database === '' ? '0' : String(requireDatabase(ddl, node.database).oid)
     if (node.role === undefined) throw notSupported('ALTER ROLE ALL SET')
     const role = ddl.editor.role(roleFrom(ddl, node.role))!
+    refuseReserved(role.name, UNALTERABLE)
     if (role.superuser ? !self.superuser : !self.superuser && !self.createRole && role.oid !== self.oid)
       throw sqlError('42501', role.superuser ? 'must be superuser to alter superusers' : 'permission denied')
     const settings = changeSettings(ddl, role.settings?.[scope] ?? [], node.setstmt!)
@@ -311,6 +314,10 @@ function requireAdmin(ddl: Ddl, role: RoleRow): void {
 function addMember(ddl: Ddl, group: Oid, member: Oid, admin: boolean, grantor: Oid): void {
   const row = ddl.editor.role(member)!
   const groupName = ddl.editor.role(group)!.name
+  // Who belongs to it differs from database to database.
+  if (group === DATABASE_OWNER) throw sqlError('XX000', `role "${groupName}" cannot have explicit members`)
+  if (member === DATABASE_OWNER) throw sqlError('XX000', `role "${row.name}" cannot be a member of any role`)
+  if (grantor !== roleOf(ddl) && !me(ddl).superuser) throw sqlError('42501', 'must be superuser to set grantor')
   if (group === member || memberships(ddl.editor, group, false).has(member)) {
     throw sqlError('0LP01', `role "${groupName}" is a member of role "${row.name}"`)
   }

@@ -1,0 +1,11 @@
+/** A session outlives its role. */
+import { expect, onTestFinished, test } from 'vitest'
+import { openEmbedded } from '../session/embedded.ts'
+
+test('a dropped role makes no roles', async () => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask('create role gone createrole; set role gone')
+  await ask('drop role gone', 'c2')
+  expect(await ask('create role other')).toContain('42501')
+})
