@@ -2,12 +2,10 @@
 
 import type { AlterTableCmd, Constraint, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import { bindTableCondition, bindTableExpression, canCoerce, coerceTo, settle, typeName } from '../../binder/binder.ts'
+import { bindTableExpression, canCoerce, coerceTo, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart } from '../../catalog/partitions/partitions.ts'
-import { expressionText } from '../../catalog/print/deparse.ts'
-import { operatorsIn } from '../../catalog/print/hidden-operators.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
 import { domainDefault, hasDomainRules } from '../../catalog/types/domains.ts'
 import { compileEnv } from '../../executor/executor.ts'
@@ -16,7 +14,6 @@ import { constantFold } from '../../executor/expression/evaluate.ts'
 import type { Execution, MutableRow } from '../../executor/operator.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
-import { bindContext } from '../../session/statement.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
@@ -29,7 +26,7 @@ import { drop } from '../drop/drop.ts'
 import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
 import { defaultOpclass, findColumn, mayCluster, withFolding, withNewestFolding } from '../indexes/index-make.ts'
 import { checkVectorKeys, isVectorMethod } from '../indexes/index-vector.ts'
-import { parseOne, quoted } from '../query.ts'
+import { quoted } from '../query.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
 import { rebindDomainChecks } from '../types/domains.ts'
@@ -41,6 +38,7 @@ import { type ColumnDraft, columnType, draftColumn, finishColumn } from './colum
 import { keyOperators, usedColumns } from './constraints.ts'
 import { exclusionOperator } from './exclusion.ts'
 import { inChild } from './inherit.ts'
+import { rebound } from './rebound.ts'
 import { refillIndexes, reorderTable, rewriteTable } from './storage.ts'
 import { noteNewColumn } from './sync-columns.ts'
 import { beforeRespelling, noteRespelled } from './sync-types.ts'
@@ -547,24 +545,6 @@ function retypeOthers(
     update(ddl, { ...now, constraints: now.constraints.map((each) => (each.oid === constraint.oid ? changed : each)) })
   }
   return row
-}
-
-/** An expression over the table as it was, printed and bound again over the table as it is. */
-function rebound(
-  ddl: Ddl,
-  before: RelationRow,
-  after: RelationRow,
-  e: Expression,
-  condition?: 'CHECK' | 'WHERE',
-): Expression {
-  const knownOperators = operatorsIn(e)
-  const text = expressionText({ catalog: ddl.editor, searchPath: ddl.session.searchPath, knownOperators }, e, before)
-  const node = parseOne(`SELECT ${text}`)
-  const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
-  if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)
-  const b = { ...bindContext(ddl.session, text, [], true), knownOperators }
-  if (condition !== undefined) return bindTableCondition(b, after, target.ResTarget.val!, 'check', condition)
-  return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
 }
 
 function retypeIndex(

@@ -4,7 +4,7 @@
  * https://www.postgresql.org/docs/15/sql-createdomain.html, https://www.postgresql.org/docs/15/sql-alterdomain.html
  */
 
-import type { Constraint, CreateDomainStmt, Node, SelectStmt } from '@pgsql/types'
+import type { Constraint, CreateDomainStmt, Node } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import {
   bind,
@@ -17,8 +17,6 @@ import {
 } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import { expressionText } from '../../catalog/print/deparse.ts'
-import { operatorsIn } from '../../catalog/print/hidden-operators.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { rewrite, some } from '../../plan/walk.ts'
 import { bindContext } from '../../session/statement.ts'
@@ -41,6 +39,7 @@ import { constraintNameTaken, objectName } from '../names.ts'
 import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { firstRow, fullName, parseOne } from '../query.ts'
 import { bindDefault } from '../tables/columns.ts'
+import { rebound } from '../tables/rebound.ts'
 import { objectNamespace } from '../tables/temporary.ts'
 import { requireUnchanged } from './enum-labels.ts'
 import { requireType } from './type-statements.ts'
@@ -316,9 +315,7 @@ export function rebindDomainChecks(ddl: Ddl, rowType: Oid): void {
   for (const domain of [...editor.ownAll('type')])
     for (const rule of domain.domain?.checks ?? []) {
       if (!some(rule.check, isField)) continue
-      const b = { ...binder(ddl), knownOperators: operatorsIn(rule.check) }
-      const select = parseOne(`SELECT WHERE ${expressionText(b, rule.check, undefined)}`) as { SelectStmt: SelectStmt }
-      const check = bindTableCondition(b, valueColumn(ddl, domain), select.SelectStmt.whereClause!, 'check', 'CHECK')
+      const check = rebound(ddl, undefined, valueColumn(ddl, domain), rule.check, 'CHECK')
       replaceCheck(ddl, editor.typeRow(domain.oid)!, { ...rule, check })
     }
 }
