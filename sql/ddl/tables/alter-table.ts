@@ -33,7 +33,7 @@ import { changeOwner } from '../owner.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
 import { withSwitchedRule } from '../views/rules.ts'
-import { addColumn, alterTypes, type ColumnConstraint, dropColumn } from './alter-column.ts'
+import { addColumn, type ColumnConstraint, dropColumn } from './alter-column.ts'
 import {
   addConstraintToAll,
   afterParentsDrop,
@@ -55,6 +55,7 @@ import { requireNotInUse } from './in-use.ts'
 import { replaceConstraint } from './inherit.ts'
 import { changeOptions, optionKind } from './options.ts'
 import { withRowSecurity } from './policies.ts'
+import { alterTypes } from './retype-column.ts'
 import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
 import { noteConverted, noteUnseen } from './sync-columns.ts'
 import { followSwitch } from './sync-switches.ts'
