@@ -50,6 +50,8 @@ export function checkNewOwner(ddl: Ddl, kind: DescriptorKind | 'statistics-objec
   } else if (kind !== 'extension' && row.namespace) {
     const schema = `schema ${editor.namespace(row.namespace)?.name}`
     if (row.namespace === ddl.session.tempNamespace) needs('database', editor.databaseOid, 'T', schema)
-    else needs('namespace', row.namespace, 'C', schema)
+    // The giver's own right has always sufficed here, though not in PostgreSQL.
+    else if (!allows(editor, roleOf(ddl), securable(editor, 'namespace', row.namespace)!, 'C'))
+      needs('namespace', row.namespace, 'C', schema)
   }
 }
