@@ -83,3 +83,14 @@ test.skipIf(isCluster).each(['index', 'index concurrently'])(
     await expectTaken('£5', 'เก', 'カア')
   },
 )
+
+test.skipIf(isCluster)('a parent that is reindexed before its child finds it under every spelling', async () => {
+  const { ask, upgrade } = await open((novelty) => novelty !== 'second-folding')
+  await ask(`create collation ja (provider = icu, deterministic = false, locale = 'ja-u-ks-level1');
+    create table parent (a text collate ja primary key); create table child (a text collate ja unique references parent);
+    insert into parent values ('カー'), ('x'); delete from parent where a = 'x'`)
+  upgrade()
+  await ask('reindex table parent')
+  expect(await ask(`insert into child values ('カア')`)).toMatch(/^INSERT/)
+  expect(await ask('delete from parent')).toContain('23503')
+})

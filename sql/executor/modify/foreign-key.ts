@@ -167,12 +167,20 @@ export class ForeignKey {
         const at = key.column === 0 ? -1 : constraint.columns.indexOf(key.column)
         if (at < 0 || !alike(this.childTypes[at]!, this.parentTypes[at]!)) break
         if (!keyHasEquality(this.env.catalog, key, this.#collations[at] || undefined)) break
+        if (key.folded === true && key.foldVersion === undefined && this.#foldsAnew(this.parentTable)) break
         order.push(at)
       }
       if (this.#valuesIn(order) > this.#valuesIn(best?.order ?? [])) best = { relation, space, clustered, order }
     }
     this.#childPath = best
     return best ?? undefined
+  }
+
+  /** Such a parent takes children under spellings that an older index keeps apart. */
+  #foldsAnew(table: RelationRow): boolean {
+    if (table.partitioning !== undefined)
+      return this.env.catalog.children(table.oid).some((part) => this.#foldsAnew(part))
+    return this.parentIn(table).path.relation.index!.keys.some(({ foldVersion }) => foldVersion !== undefined)
   }
 
   /** How many values these of the child's columns have together, about; more with each further one. */
