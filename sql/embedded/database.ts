@@ -68,7 +68,7 @@ import { hearFromElsewhere } from '../session/utilities/notify.ts'
 import { registerSessionUtilities } from '../session/utilities/utilities.ts'
 import { YoungIndexes } from '../session/young-indexes.ts'
 import { registerCopy } from '../transfer/copy.ts'
-import { sqlError } from '../types/error.ts'
+import { SqlError, sqlError } from '../types/error.ts'
 import { install } from '../types/function.ts'
 import { registerTypes } from '../types/types.ts'
 import { openGraphs } from '../vector/graphs.ts'
@@ -480,8 +480,14 @@ class Node implements EmbeddedDatabase, Server {
     ])
     // What is asked of them they are asked as SET does: whoever connects must be a member of the role.
     for (const [name, value, place] of layers) {
-      if (identity.has(name)) setByName(backend, name, value, false)
-      if (name === 'role') backend.settings.adopt(name, place)
+      try {
+        if (identity.has(name)) setByName(backend, name, value, false)
+        if (name === 'role') backend.settings.adopt(name, place)
+      } catch (error) {
+        // A stored default may name a role that has been dropped or revoked since.
+        if (!(error instanceof SqlError) || place?.source === 'client') throw error
+        this.log('warn', `the default ${name} of "${role.name}" is ignored: ${error.message}`)
+      }
     }
     backend.settings.commit()
     this.backends.set(backend.pid, backend)

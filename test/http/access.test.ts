@@ -120,6 +120,15 @@ test('passwords are asked for as on the wire, and of everybody behind a proxy', 
   })
 })
 
+test('a role gets in as itself when its default role is gone', async () => {
+  await sql(
+    plain,
+    `create role team; create role member login password 'm' valid until '290000-01-01' in role team;
+    alter role member set role team; drop role team`,
+  )
+  expect(await who(plain, basic('member', 'm'))).toBe('member')
+})
+
 test('tokens: made, kept as hashes, listed, expired, revoked', async () => {
   const token = await newToken('--role', 'app', '--name', `it's "ours" \\`, '--expires', '30 days')
   const [, , id, secret] = token.split('.')

@@ -97,7 +97,9 @@ function isoText(ddl: Ddl, text: string): string {
   if (value === Number.POSITIVE_INFINITY) return 'infinity'
   // Logins of every release compare it as a date.
   if (value === Number.NEGATIVE_INFINITY) return '0001-01-01T00:00:00.000Z'
-  return new Date(Number(value) / 1000 + Date.UTC(2000, 0, 1)).toISOString()
+  const date = new Date(Number(value) / 1000 + Date.UTC(2000, 0, 1))
+  // JavaScript's dates end in the year 275760.
+  return Number.isNaN(date.getTime()) ? 'infinity' : date.toISOString()
 }
 
 function mayAlter(ddl: Ddl, role: RoleRow, change: Partial<RoleRow>): void {
