@@ -54,6 +54,14 @@ describe('alopex_hybrid_search', () => {
           ${count}, ${k}, ${candidates})`),
       ).toEqual(expected)
   })
+  test('takes the distance of an index with tenants, and warns of several', async () => {
+    await db.ask(`create table measured (id int primary key, body text, v vector(2)); insert into measured values (1, '', '[9,0]');
+      create index on measured using hnsw (body, v vector_cosine_ops)`)
+    const search = `select distance from alopex_hybrid_search('measured', 'body', 'fox', 'v', '[1,0]')`
+    expect(await rows(search)).toEqual(['0'])
+    await db.ask('create index on measured using hnsw (v vector_ip_ops)')
+    expect(await db.ask(search)).toMatch(/several distances: alopex_hybrid_search takes <#>.*-9/s)
+  })
   test('ranks and distances come with the rows', async () => {
     expect(await rows(`select * from alopex_hybrid_search('docs', 'body', 'quick fox', 'v', '[3,2,11]', 3)`)).toEqual([
       ...(await rows(`select h.* from alopex_hybrid_search(tbl => 'public.docs', query => 'quick fox',

@@ -137,13 +137,20 @@ function passing(
 /** The distance of the first finished vector index on the column, else <->; with its schema, which is the extension's. */
 function distanceOperator(b: BindContext, table: RelationRow, column: ColumnRow): string {
   const written = (operator: OperatorRow): string => `OPERATOR(${schemaOf(b, operator.namespace)}.${operator.name})`
-  for (const id of table.indexes) {
-    const index = b.catalog.relation(id)?.index
-    const key = index?.keys[0]
-    if (index?.valid !== true || key?.column !== column.number) continue
-    const operator = b.catalog.distanceOperator(key.opclass)
-    if (operator !== undefined) return written(operator)
-  }
+  const operators = table.indexes
+    .flatMap((id) => b.catalog.relation(id)?.index ?? [])
+    .filter(({ valid, keys }) => valid && keys.at(-1)?.column === column.number)
+    // Those with tenant columns last.
+    .sort((one, other) => one.keys.length - other.keys.length)
+    .flatMap(({ keys }) => b.catalog.distanceOperator(keys.at(-1)!.opclass) ?? [])
+  const [first] = operators
+  if (operators.some(({ oid }) => oid !== first!.oid))
+    b.notice(
+      'WARNING',
+      '01000',
+      `"${column.name}" has indexes of several distances: ${NAME} takes ${first!.name}, and may take another after a restore`,
+    )
+  if (first !== undefined) return written(first)
   const usual = b.catalog.operatorsByName('<->').find((each) => each.left === column.type)
   return usual === undefined ? '<->' : written(usual)
 }
