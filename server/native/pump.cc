@@ -99,7 +99,11 @@ void ReadFrom(uv_poll_t* handle, int status, int) {
   Pump* pump = peer->pump;
   uint32_t* control = pump->control;
   const size_t room = pump->slab_bytes - control[kSlabUsed];
-  if (control[kReads] == kReadsMax || room < kSlabRoomMin) return;  // the next turn reads it
+  if (control[kReads] == kReadsMax || room < kSlabRoomMin) {
+    // The next turn reads it. libuv reports an error only once, and stops polling.
+    if (status < 0) uv_poll_start(handle, UV_READABLE, ReadFrom);
+    return;
+  }
   ssize_t got = status < 0 ? 0 : recv(peer->fd, pump->slab + control[kSlabUsed], std::min(room, kReadBytesMax), MSG_DONTWAIT);
   if (got < 0) {
     if (errno == EAGAIN || errno == EWOULDBLOCK || errno == EINTR) return;

@@ -219,3 +219,14 @@ describe.each([
     await eventually(() => served.listener.connections === 0 && served.database.sessions === 0)
   })
 })
+
+test('a client that is cut off is noticed in a turn that has no room left to read', async () => {
+  const { port, listener, database } = await serveFake({ pump: true })
+  const lost = await echoClient(port)
+  const others = await Promise.all(Array.from({ length: 24 }, () => echoClient(port)))
+  for (const client of others) client.send(asked('x'.repeat(70_000)))
+  lost.tcp.resetAndDestroy()
+  await eventually(() => database.sessions === others.length)
+  for (const client of others) client.close()
+  await listener.close(0)
+})
