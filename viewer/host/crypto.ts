@@ -36,7 +36,8 @@ function named(name: string): (typeof HASHES)['sha256'] {
 }
 
 export const createHash = (name: string): Hash => new Hash(named(name).create())
-export const createHmac = (name: string, key: Uint8Array): Hash => new Hash(hmac.create(named(name), key))
+export const createHmac = (name: string, key: string | Uint8Array): Hash =>
+  new Hash(hmac.create(named(name), typeof key === 'string' ? Buffer.from(key) : key))
 export const getHashes = (): string[] => Object.keys(HASHES)
 export const pbkdf2Sync = (
   password: Uint8Array,
