@@ -38,6 +38,7 @@ const DEFERRED = [
   'sql/planner/modify.ts',
   'sql/planner/scan/prune.ts',
   'sql/planner/select/set-operation.ts',
+  'sql/session/current-row.ts',
   'sql/session/functions/datum-size.ts',
   'sql/session/inlining.ts',
   'sql/session/utilities/cursor-plans.ts',

@@ -1,11 +1,12 @@
 /**
  * A snapshot's database: queries run here, in a browser's worker or in Node, one after the other. What a query misses of the file is
  * loaded, and the query run again (storage/engine/snapshot.ts). A miss is an error like any other, so in a transaction each
- * statement has a savepoint to go back to, and a cursor is read through once before it is declared.
+ * statement has a savepoint to go back to, and a cursor is read through once when it is opened.
  */
 
 import { type EmbeddedDatabase, openDatabase } from '../sql/embedded/database.ts'
 import { type ParsedStatement, parse, tagOf } from '../sql/parser/parser.ts'
+import type { ClientSession } from '../sql/session/client-session.ts'
 import type { Field, Session, Sink } from '../sql/session/session.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 import type { CallContext } from '../sql/types/function.ts'
@@ -21,6 +22,7 @@ import { openKv } from '../storage/kv/open-kv.ts'
 import { openLocalLog } from '../storage/range/local-log.ts'
 import type { Answer, Column } from './answer.ts'
 import { Chance } from './chance.ts'
+import { cursorNames, markCursors } from './cursors.ts'
 import { textOf } from './parameters.ts'
 
 /** Something of which parts are loaded when a run has missed them. */
@@ -40,7 +42,7 @@ export class SnapshotReader {
   readonly #engine: SnapshotEngine
   readonly #parts: readonly Loaded[]
   readonly #database: EmbeddedDatabase
-  readonly #session: Session
+  readonly #session: ClientSession
   readonly #chance: Chance
   #last: Promise<unknown> = Promise.resolve()
 
@@ -49,7 +51,7 @@ export class SnapshotReader {
     this.#parts = parts
     this.#database = database
     this.#chance = new Chance(session.typeContext as CallContext)
-    this.#session = session
+    this.#session = session as ClientSession
   }
 
   /** `others`: what else a query may find missing. */
@@ -148,26 +150,43 @@ export class SnapshotReader {
     if (this.#session.transactionStatus !== 'T' || 'TransactionStmt' in node || setsMode)
       return await this.#repeated(run)
     await this.#run(`savepoint ${SAVEPOINT}`)
-    const answer = await this.#repeated(async () => {
+    const earlier = cursorNames(this.#session)
+    const answer = await this.#repeated(async (beginAgain) => {
       await this.#run(`rollback to ${SAVEPOINT}`)
-      if ('DeclareCursorStmt' in node) {
-        await run()
-        // An error in its rows comes again at the FETCH that meets it.
-        await this.#run(`fetch all "${node.DeclareCursorStmt.portalname!.replaceAll('"', '""')}"`).catch(() => {})
-        await this.#run(`rollback to ${SAVEPOINT}`)
-        this.#chance.beginRun(false)
-      }
+      const first = await run()
+      const opened = cursorNames(this.#session).filter((name) => !earlier.includes(name))
+      // A function would give its cursors other names the second time.
+      if ((await this.#readThrough(opened)) && !('DeclareCursorStmt' in node)) return first
+      await this.#run(`rollback to ${SAVEPOINT}`)
+      beginAgain()
       return await run()
     })
     await this.#run(`release ${SAVEPOINT}`)
     return answer
   }
 
-  #repeated(run: () => Promise<Answer>): Promise<Answer> {
+  /** False after an error, which comes again at the FETCH that meets it. */
+  async #readThrough(cursors: readonly string[]): Promise<boolean> {
+    const rewind = markCursors(this.#session)
+    try {
+      for (const name of cursors) await this.#run(`fetch all "${name.replaceAll('"', '""')}"`)
+    } catch {
+      return false
+    }
+    rewind()
+    return true
+  }
+
+  #repeated(run: (beginAgain: () => void) => Promise<Answer>): Promise<Answer> {
+    const rewind = markCursors(this.#session)
     let runs = 0
-    return whole(this.#parts, () => {
+    const begin = (): void => {
       this.#chance.beginRun(runs++ === 0)
-      return run()
+      rewind()
+    }
+    return whole(this.#parts, () => {
+      begin()
+      return run(begin)
     })
   }
 

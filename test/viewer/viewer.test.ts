@@ -79,6 +79,12 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       create index on documents using hnsw (embedding vector_cosine_ops);
       alter database alopex set idle_session_timeout = '1h';
       create extension fuzzystrmatch;
+      create extension pgcrypto;
+      create function listed(c refcursor) returns refcursor language plpgsql as $$
+        begin open c for select id from products order by id; return c; end $$;
+      create function total(c refcursor) returns int language plpgsql as $$ declare n int; total int := 0; begin
+        loop fetch c into n; exit when not found; total := total + (select price from products where id = n); end loop;
+        return total; end $$;
       create table places as select g as id, point(g, g) as at, chr(65279) || repeat('é', 50) as name from generate_series(1, 2000) g;
       create index on places using gist (at);
       create function double(int) returns int language plpgsql as $$ begin return 2 * $1; end $$`)
@@ -177,6 +183,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     [`SELECT ('{"a": 1}'::jsonb || '{"b": 2}') ->> 'b'`, '2'],
     ["SELECT regexp_replace('abc', 'b+', '-') WHERE 'abc' ~ 'c$'", 'a-c'],
     ['SHOW idle_session_timeout', '0'],
+    ["SELECT encode(hmac('a', 'b', 'md5'), 'hex')", '5e69fae25f4b4f3e8cc5de09a8163520'],
     ["SET idle_session_timeout = '1h'; SELECT 1", '1'],
     ["SELECT 'a' INTERSECT SELECT 'a'", 'a'],
     ["SELECT (xpath('/a/@b', xmlelement(name a, xmlattributes(1 AS b))))[1]::text", '1'],
@@ -200,6 +207,14 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       return [await viewer.query('FETCH c'), await viewer.query("SELECT to_char(current_setting('app.n')::int, 'FM00') AS n")]`)
     expect(answers).toEqual([[{ id: 20002 }], [{ n: '07' }]])
   }, 60_000)
+
+  test.each([
+    ["BEGIN; SET work_mem = 64; SELECT listed('c'); MOVE 20000 c; FETCH c", '20001'],
+    ["BEGIN; DECLARE c NO SCROLL CURSOR FOR VALUES (1), (9002), (18004), (27008); MOVE c; SELECT total('c')", '14'],
+    ["DECLARE c CURSOR WITH HOLD FOR VALUES (9002), (18004); COMMIT; SELECT total('c')", '6'],
+  ])('so do cursors that a function opens or reads: %s', async (text, value) => {
+    expect(await inPage(`return (await viewer.table("${text}")).rows`)).toEqual([[value]])
+  })
 
   test('the nearest vectors, exactly', async () => {
     const found = await inPage(`return [
