@@ -25,6 +25,8 @@ const graphs = new Map()
 const tasks = {
   attach({ graph, memory, module, ...places }) {
     const { exports } = new WebAssembly.Instance(module, { env: { memory } })
+    // V8 misses a growth while the memory is being handed over, and checks atomic stores against the old size. This has it look again.
+    memory.grow(0)
     exports.__stack_pointer.value = places.stackTop
     graphs.set(graph, { exports, memory, ...places })
   },
