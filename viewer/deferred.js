@@ -51,6 +51,7 @@ const DEFERRED = [
   'sql/types/json/path/parse.ts',
   'sql/types/number/numeric-math.ts',
   'sql/types/text/backslashes.ts',
+  'sql/types/text/regex.ts',
   'sql/types/tsearch/query-reader.ts',
 ]
 /** Of these only the tables wait. */

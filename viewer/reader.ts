@@ -178,11 +178,11 @@ export class SnapshotReader {
   }
 
   #repeated(run: (beginAgain: () => void) => Promise<Answer>): Promise<Answer> {
-    const rewind = markCursors(this.#session)
+    const rewinds = [markCursors(this.#session), ...this.#session.transaction.marked.map((each) => each.keepPlaces?.())]
     let runs = 0
     const begin = (): void => {
       this.#chance.beginRun(runs++ === 0)
-      rewind()
+      for (const rewind of rewinds) rewind?.()
     }
     return whole(this.#parts, () => {
       begin()

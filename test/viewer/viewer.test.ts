@@ -80,6 +80,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       alter database alopex set idle_session_timeout = '1h';
       create extension fuzzystrmatch;
       create extension pgcrypto;
+      select lo_from_bytea(777, string_agg(sha256(int4send(g)), '')) from generate_series(1, 30000) g;
       create function listed(c refcursor) returns refcursor language plpgsql as $$
         begin open c for select id from products order by id; return c; end $$;
       create function total(c refcursor) returns int language plpgsql as $$ declare n int; total int := 0; begin
@@ -214,6 +215,11 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     ["DECLARE c CURSOR WITH HOLD FOR VALUES (9002), (18004); COMMIT; SELECT total('c')", '6'],
   ])('so do cursors that a function opens or reads: %s', async (text, value) => {
     expect(await inPage(`return (await viewer.table("${text}")).rows`)).toEqual([[value]])
+  })
+
+  test('so do large objects', async () => {
+    const text = 'BEGIN; SELECT lo_open(777, 262144); SELECT loread(0, 100) || loread(0, 9000000) = lo_get(777)'
+    expect(await inPage(`return (await viewer.table("${text}")).rows`)).toEqual([['t']])
   })
 
   test('the nearest vectors, exactly', async () => {

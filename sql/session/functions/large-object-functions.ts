@@ -79,6 +79,12 @@ class OpenObjects implements Marked {
     opened.at = to
     opened.movedAt = this.#session.runner.outsets
   }
+  keepPlaces(): () => void {
+    const places = this.#opened.flatMap((opened) => (opened === undefined ? [] : { opened, at: opened.at }))
+    return () => {
+      for (const { opened, at } of places) opened.at = at
+    }
+  }
   hasMovedSince(outset: number): boolean {
     return this.#opened.some((each) => each !== undefined && each.openedAt < outset && each.movedAt >= outset)
   }
