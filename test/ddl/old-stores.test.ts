@@ -201,3 +201,12 @@ delete from person where ctid = '(0,4)' and xmin = 2 returning id;
   expect(text).toContain('1|(0,1)|2\n4|(0,4)|2\n')
   expect(text).toContain('id\n4\nDELETE 1')
 })
+
+test('bodies and rules that do not name all they use', async () => {
+  const text = await answers(
+    'partial-uses',
+    'select among(), upsert();\ninsert into ruled values (2);\nselect count(*) from t;\n',
+  )
+  expect(text).not.toContain('ERROR')
+  expect(text).toContain('count\n3')
+})

@@ -135,6 +135,9 @@ interface OperatorCandidate extends Candidate {
 const comesWithType = ({ catalog }: BindContext, { left, right, namespace }: OperatorRow): boolean =>
   [left, right].some((type) => catalog.typeRow(type)?.namespace === namespace)
 
+/** Where none in `uses` fits, an earlier release has left the operator out, as that of IN with a subquery. */
+const withWholePath = ({ uses: _, ...b }: BindContext): BindContext => b
+
 function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] {
   const namespace = op.schema === undefined ? undefined : requireRoutineNamespace(b, op.schema, location)
   const isFound = (row: OperatorRow) =>
@@ -170,6 +173,7 @@ export function findBinaryOperator(
   if (found !== undefined) return found.row
   const fits = matching(b, [left, right], candidates)
   if (fits.length === 1) return fits[0]!.row
+  if (fits.length === 0 && b.uses !== undefined) return findBinaryOperator(withWholePath(b), op, left, right, location)
   return selectCandidate(b, [left, right], fits)?.row
 }
 

@@ -5,7 +5,7 @@ import { impliedBy } from '../../catalog/implies.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Arbiters, OnConflict } from '../../plan/query.ts'
-import { replaceVars, sameExpression, some } from '../../plan/walk.ts'
+import { nodesOf, replaceVars, sameExpression, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type BindContext, errorAt, mention } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
@@ -21,7 +21,7 @@ import { bindAssignments } from './assignment.ts'
 import { targetItem } from './target.ts'
 
 export function bindOnConflict(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): OnConflict {
-  const arbiters = node.infer === undefined ? { indexes: [] } : inferIndexes(b, scope, row, node)
+  const arbiters = node.infer === undefined ? { indexes: [] } : inferIndexes(withIndexesUses(b, row), scope, row, node)
   if (node.action === 'ONCONFLICT_NOTHING') return { kind: 'nothing', ...arbiters }
   if (node.infer === undefined) {
     throw errorAt(
@@ -43,6 +43,15 @@ export function bindOnConflict(b: BindContext, scope: Scope, row: RelationRow, n
       coerceToBoolean(b, bindExpression(b, scope, node.whereClause!), 'WHERE', locationOf(node.whereClause!)),
     )
   return { kind: 'update', ...arbiters, excluded, assignments, where }
+}
+
+/** Earlier releases left what the target calls out of the `uses` of a body or rule. */
+function withIndexesUses(b: BindContext, { indexes }: RelationRow): BindContext {
+  if (b.uses === undefined) return b
+  const called = indexes
+    .flatMap((each) => nodesOf(b.catalog.relation(each)?.index))
+    .flatMap((node) => (node.kind === 'call' ? [node.operator ?? node.function] : []))
+  return called.length === 0 ? b : { ...b, uses: new Set([...b.uses, ...called]) }
 }
 
 function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnConflictClause): Arbiters {
