@@ -54,3 +54,13 @@ test("another role's partition gets its share of keys", async () => {
     'ALTER TABLE',
   )
 })
+
+test.each([
+  ['only p', 'create table c () inherits (p)'],
+  ['p', 'create table c (like p including constraints); alter table c inherit p'],
+])("what another role's child keeps is dropped from %s", async (parent, child) => {
+  await db.ask(`${PARENT}; ${child}; ${AS_OWNER}`)
+  for (const part of ['z', 'constraint k'])
+    expect(await db.ask(`alter table ${parent} drop ${part}`)).toBe('ALTER TABLE')
+  expect(await db.ask('reset role; insert into c (a, z) values (0, 0)')).toContain('23514')
+})

@@ -21,7 +21,14 @@ import { findColumn } from '../indexes/index-make.ts'
 import { followRowShapes, refillOverRows } from '../types/row-shapes.ts'
 import { refuseRowUses } from '../types/type-uses.ts'
 import { isVolatile } from '../volatility.ts'
-import { afterParentsDrop, childrenOf, mergeColumn, refuseKeyColumn } from './alter-family.ts'
+import {
+  afterParentsDrop,
+  anyChild,
+  childrenOf,
+  mergeColumn,
+  refuseKeyColumn,
+  requireAlterable,
+} from './alter-family.ts'
 import { type ColumnDraft, draftColumn, finishColumn } from './columns.ts'
 import { inChild } from './inherit.ts'
 import { rewriteTable } from './storage.ts'
@@ -143,7 +150,7 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
 /** The column, and those below that have no other reason to be. The others count one parent less. */
 async function goingWith(ddl: Ddl, table: RelationRow, column: ColumnRow, only: boolean): Promise<ObjectAddress[]> {
   const going: ObjectAddress[] = [{ classOid: CLASS.relation, object: table.oid, sub: column.number }]
-  for (const { oid: child } of await childrenOf(ddl, table)) {
+  for (const { oid: child } of await childrenOf(ddl, table, 'access-exclusive', anyChild)) {
     const below = current(ddl, child)
     const own = findColumn(below, column.name)
     if (own === undefined) continue
@@ -151,6 +158,7 @@ async function goingWith(ddl: Ddl, table: RelationRow, column: ColumnRow, only: 
     const kept = afterParentsDrop(own, only)
     if (kept !== undefined) update(ddl, withColumn(below, kept))
     else {
+      requireAlterable(ddl, below)
       refuseKeyColumn(below, own.name, 'drop')
       update(ddl, withColumn(below, rest))
       going.push(...(await goingWith(ddl, current(ddl, child), rest, false)))

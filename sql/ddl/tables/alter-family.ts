@@ -50,7 +50,7 @@ export function requireAlterable(ddl: Ddl, table: RelationRow): void {
     throw sqlError('0A000', 'cannot alter temporary tables of other sessions')
 }
 
-/** For what a parent's owner may do to anybody's child: give it its share of a key, or find that a rule holds. */
+/** For what a parent's owner may do to anybody's child: give it its share of a key, leave it what the parent drops, or find that a rule holds. */
 export const anyChild: Allowed = () => {}
 
 /** Locks them: as the change has locked their parent. */

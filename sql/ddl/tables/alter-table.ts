@@ -631,12 +631,13 @@ async function dropConstraint(ddl: Ddl, table: RelationRow, command: AlterTableC
   }
   await drop(ddl, [{ classOid: CLASS.constraint, object: constraint.oid, sub: 0 }], command.behavior === 'DROP_CASCADE')
   if (constraint.type !== 'c' || constraint.noInherit === true) return
-  for (const { oid: child } of await childrenOf(ddl, table)) {
+  for (const { oid: child } of await childrenOf(ddl, table, 'access-exclusive', anyChild)) {
     const below = current(ddl, child)
     const own = constraintNamed(below, constraint.name)
     if (own === undefined) continue
     const { inheritance: _, ...rest } = own
     const kept = afterParentsDrop(own, only)
+    if (kept === undefined) requireAlterable(ddl, below)
     replaceConstraint(ddl, below, kept ?? rest)
     if (kept === undefined) await dropConstraint(ddl, current(ddl, child), command, false)
   }
