@@ -178,11 +178,13 @@ export class SnapshotReader {
   }
 
   #repeated(run: (beginAgain: () => void) => Promise<Answer>): Promise<Answer> {
-    const rewinds = [markCursors(this.#session), ...this.#session.transaction.marked.map((each) => each.keepPlaces?.())]
+    const rewind = markCursors(this.#session)
+    const { objectPlaces } = this.#session.runner
     let runs = 0
     const begin = (): void => {
       this.#chance.beginRun(runs++ === 0)
-      for (const rewind of rewinds) rewind?.()
+      this.#session.runner.objectPlaces = objectPlaces
+      rewind()
     }
     return whole(this.#parts, () => {
       begin()

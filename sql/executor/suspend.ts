@@ -36,7 +36,7 @@ export const unlessSuspend = (error: unknown): unknown =>
   error instanceof Suspend
     ? sqlError('55P03', 'a function cannot wait in this part of the statement', {
         detail:
-          'The statement would have to begin anew, but it has committed, sent rows, moved in a cursor or large object, used dblink or received too much data.',
+          'The statement would have to begin anew, but it has committed, sent rows, moved in a cursor, used dblink or received too much data.',
         hint: 'Run the statement again.',
       })
     : error

@@ -123,6 +123,7 @@ export class Runner implements Runs {
   #pointExecution: PointExecution | undefined
   #writtenAhead: WrittenAhead | undefined
   doneOutside = 0
+  objectPlaces: readonly number[] = []
   outsets = 0
   /** How many statements of functions run inside others. */
   #inside = 0
@@ -150,13 +151,15 @@ export class Runner implements Runs {
   }
 
   outset(): Outset {
-    return { number: ++this.outsets, doneOutside: this.doneOutside, drawn: this.#session.sequences.drawn.head }
+    const { doneOutside, objectPlaces } = this
+    return { number: ++this.outsets, doneOutside, objectPlaces, drawn: this.#session.sequences.drawn.head }
   }
-  returnTo({ number, doneOutside, drawn }: Outset): boolean {
+  returnTo({ number, doneOutside, drawn, objectPlaces }: Outset): boolean {
     const { transaction, sequences } = this.#session
     if (doneOutside !== this.doneOutside || transaction.marked.some((each) => each.hasMovedSince?.(number)))
       return false
     sequences.drawn.returnTo(drawn)
+    this.objectPlaces = objectPlaces
     return true
   }
 

@@ -36,12 +36,15 @@ export interface Outset {
   readonly number: number
   readonly doneOutside: number
   readonly drawn: Drawn | undefined
+  readonly objectPlaces: readonly number[]
 }
 
 /** Runs statements: run.ts. */
 export interface Runs {
   /** Counts what was done outside of the transaction and would be done twice: a statement cannot begin anew after it. */
   doneOutside: number
+  /** Where the descriptors of large objects stand, by their numbers. Replaced whole, so that an outset can keep it. */
+  objectPlaces: readonly number[]
   /** The number of the latest outset. */
   readonly outsets: number
   outset(): Outset

@@ -34,10 +34,8 @@ export interface Level {
 export interface Marked {
   mark(): number
   undoTo(mark: number): void
-  /** Something that was open before that outset (runs.ts) has been read or written on since, which `undoTo` does not undo. */
+  /** Something that was open before that outset (runs.ts) has been read on since, which `undoTo` does not undo. */
   hasMovedSince?(outset: number): boolean
-  /** Gives what moves it back to here. Too costly for a server's every statement; the viewer runs many of its own again. */
-  keepPlaces?(): () => void
   /** What of it no other session could do at the commit, as PREPARE TRANSACTION says it. */
   keepsHere?(): string | undefined
   /** The transaction has committed: called before `undoTo(0)`. */

@@ -31,8 +31,8 @@ test.each([...inserts('lastval()'), ...inserts("currval('t_id_seq') + 999")])('%
   expect((await client.query('SELECT a FROM t')).rows).toEqual([{ a: 1099 }])
 })
 
-test.each(["next_of('c')", "lowrite(0, 'XY')", 'length(loread(0, 4))'].flatMap(inserts))('%s fails', async (insert) => {
-  const client = await inTransaction('DECLARE c CURSOR FOR SELECT generate_series(1, 5); SELECT lo_open(5555, 393216)')
+test.each(inserts("next_of('c')"))('%s fails', async (insert) => {
+  const client = await inTransaction('DECLARE c CURSOR FOR SELECT generate_series(1, 5)')
   await expect(client.query(insert)).rejects.toMatchObject({ code: '55P03' })
 })
 
@@ -41,4 +41,23 @@ test('what was moved before it, or opened by it, is no hindrance', async () => {
   await client.query("DO $$ DECLARE n int := next_of('c'); BEGIN INSERT INTO t VALUES (n); END $$")
   await client.query('INSERT INTO t VALUES (length(loread(lo_open(5555, 262144), 4)))')
   expect((await client.query('SELECT a FROM t ORDER BY id')).rows).toEqual([{ a: 2 }, { a: 4 }])
+})
+
+const selects = (value: string) => [
+  `SELECT array_agg((${value})::text || pg_sleep(0.01)::text ORDER BY random())`,
+  `SELECT array_agg((${value})::text || waits() ORDER BY random())`,
+  `DO $$ BEGIN PERFORM array_agg((${value})::text || waits() ORDER BY random()); END $$`,
+]
+
+test.each([
+  ['length(loread(0, 2))', 'abcdef', 3],
+  ["lowrite(0, 'XY')", 'aXYdef', 3],
+  ["lo_lseek(0, 0, 2) + lowrite(0, 'XY')", 'abcdefXY', 8],
+])('%s moves once', async (value, content, place) => {
+  const client = await inTransaction('ALTER FUNCTION waits STABLE; SELECT lo_open(5555, 393216); SAVEPOINT s')
+  for (const statement of [...inserts(value), ...selects(value)]) {
+    await client.query(`ROLLBACK TO s; SELECT lo_lseek(0, 1, 0); ${statement}`)
+    const { rows } = await client.query("SELECT encode(lo_get(5555), 'escape') AS content, lo_tell(0) AS place")
+    expect(rows, statement).toEqual([{ content, place }])
+  }
 })

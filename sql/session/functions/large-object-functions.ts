@@ -38,10 +38,6 @@ interface Opened {
   readonly object: number
   readonly mode: number
   readonly sequence: number
-  at: number
-  /** After which outsets (runs.ts). */
-  readonly openedAt: number
-  movedAt: number
   readonly frozen: Frozen | undefined
 }
 
@@ -50,6 +46,14 @@ interface Frozen {
   readonly row: LargeObject
   readonly written: number
   view: ReadView
+}
+
+const placeOf = ({ runner }: Backend, number: number): number => runner.objectPlaces[number] ?? 0
+
+function move({ runner }: Backend, number: number, to: number): void {
+  const places = [...runner.objectPlaces]
+  places[number] = to
+  runner.objectPlaces = places
 }
 
 class OpenObjects implements Marked {
@@ -64,6 +68,7 @@ class OpenObjects implements Marked {
     return this.#sequence
   }
   undoTo(mark: number): void {
+    if (mark === 0) this.#session.runner.objectPlaces = []
     this.#opened.forEach((each, number) => {
       if (each !== undefined && each.sequence > mark) this.#opened[number] = undefined
     })
@@ -71,22 +76,9 @@ class OpenObjects implements Marked {
   open(object: number, mode: number, frozen: Frozen | undefined): number {
     const free = this.#opened.indexOf(undefined)
     const number = free < 0 ? this.#opened.length : free
-    const openedAt = this.#session.runner.outsets
-    this.#opened[number] = { object, mode, sequence: ++this.#sequence, at: 0, openedAt, movedAt: 0, frozen }
+    move(this.#session, number, 0)
+    this.#opened[number] = { object, mode, sequence: ++this.#sequence, frozen }
     return number
-  }
-  move(opened: Opened, to: number): void {
-    opened.at = to
-    opened.movedAt = this.#session.runner.outsets
-  }
-  keepPlaces(): () => void {
-    const places = this.#opened.flatMap((opened) => (opened === undefined ? [] : { opened, at: opened.at }))
-    return () => {
-      for (const { opened, at } of places) opened.at = at
-    }
-  }
-  hasMovedSince(outset: number): boolean {
-    return this.#opened.some((each) => each !== undefined && each.openedAt < outset && each.movedAt >= outset)
   }
   get(number: number): Opened {
     const opened = this.#opened[number]
@@ -192,9 +184,17 @@ function read(session: Backend, number: number, length: number): Uint8Array {
   const opened = openedBy(session).get(number)
   const txn = session.transaction.ensure()
   const bytes = asOpened(session, opened, (row) =>
-    readBytes(txn, session.databaseOid, opened.object, row, opened.at, Math.max(0, length), opened.frozen?.written),
+    readBytes(
+      txn,
+      session.databaseOid,
+      opened.object,
+      row,
+      placeOf(session, number),
+      Math.max(0, length),
+      opened.frozen?.written,
+    ),
   )
-  openedBy(session).move(opened, opened.at + bytes.length)
+  move(session, number, placeOf(session, number) + bytes.length)
   return bytes
 }
 
@@ -203,13 +203,14 @@ function openedToWrite(session: Backend, number: number): Opened {
   if ((opened.mode & WRITE) === 0)
     throw sqlError('55000', `large object descriptor ${number} was not opened for writing`)
   session.requireWritable('lowrite()')
+  session.runner.beforeWrite(session.transaction.statementMark())
   return opened
 }
 
 function write(session: Backend, number: number, bytes: Uint8Array): number {
   const opened = openedToWrite(session, number)
-  put(session, opened.object, opened.at, bytes)
-  openedBy(session).move(opened, opened.at + bytes.length)
+  put(session, opened.object, placeOf(session, number), bytes)
+  move(session, number, placeOf(session, number) + bytes.length)
   return bytes.length
 }
 
@@ -221,15 +222,21 @@ function put(session: Backend, object: number, offset: number, bytes: Uint8Array
   writeBytes(session.transaction.ensure(), session.databaseOid, object, offset, bytes)
 }
 
+/** Throws 42704. */
+function tell(session: Backend, number: number): number {
+  openedBy(session).get(number)
+  return placeOf(session, number)
+}
+
 const SEEK_FROM = { start: 0, here: 1, end: 2 }
 function seek(session: Backend, number: number, offset: Int64, whence: number): number {
   const opened = openedBy(session).get(number)
   const length = asOpened(session, opened, (row) => row.length)
-  const from = { [SEEK_FROM.start]: 0, [SEEK_FROM.here]: opened.at, [SEEK_FROM.end]: length }[whence]
+  const from = { [SEEK_FROM.start]: 0, [SEEK_FROM.here]: placeOf(session, number), [SEEK_FROM.end]: length }[whence]
   if (from === undefined) throw sqlError('22023', `invalid whence setting: ${whence}`)
   const at = from + Number(offset)
   if (at < 0 || at > BYTES_MAX) throw sqlError('22023', `invalid large object seek target: ${at}`)
-  openedBy(session).move(opened, at)
+  move(session, number, at)
   return at
 }
 
@@ -317,8 +324,8 @@ export const LARGE_OBJECT_FUNCTIONS: FunctionTable = {
     inInt4(number, seek(session, number, offset, whence), 'lo_lseek'),
   ),
   be_lo_lseek64: ofSession(seek),
-  be_lo_tell: ofSession((session, number: number) => inInt4(number, openedBy(session).get(number).at, 'lo_tell')),
-  be_lo_tell64: ofSession((session, number: number) => openedBy(session).get(number).at),
+  be_lo_tell: ofSession((session, number: number) => inInt4(number, tell(session, number), 'lo_tell')),
+  be_lo_tell64: ofSession((session, number: number) => tell(session, number)),
   be_lo_truncate: ofSession(cut),
   be_lo_truncate64: ofSession(cut),
   be_lo_unlink: ofSession(unlink),
