@@ -28,3 +28,12 @@ select f();
 `)
   expect(text).toContain('f\n7\n')
 })
+
+test("a materialized view's first fill may use temporary tables", async () => {
+  const text =
+    await answers(`create function f() returns int language plpgsql as $$ begin create temp table t (); return 7; end $$;
+create materialized view m as select f();
+table m;
+`)
+  expect(text).toContain('f\n7\n')
+})

@@ -64,8 +64,8 @@ export async function createMaterialized(ddl: Ddl, node: CreateTableAsStmt): Pro
   const options = optionList(ddl, into.options, 'table')
   const columns = columnsFrom(ddl, shown)
   const row = putTable(ddl, { ...base, columns, ...(options === undefined ? {} : { options }) })
-  const fill = () => run(ddl, planQuery(ddl.session, b, insertion(row, query), false))
-  const rows = into.skipData === true ? undefined : await asOwner(ddl.session, row.owner, fill)
+  const rows =
+    into.skipData === true ? undefined : await run(ddl, planQuery(ddl.session, b, insertion(row, query), false))
   let at = 0
   const targets = query.targets.map((target) => (target.junk ? target : { ...target, name: shown[at++]!.name }))
   become(ddl, current(ddl, row.oid), { ...query, targets }, rows !== undefined)
