@@ -45,3 +45,25 @@ test('ON COMMIT DELETE ROWS leaves no orphans', async () => {
   await db.ask(`${fill}; UPDATE c SET a = NULL; COMMIT`)
   expect(await db.ask('SELECT a IS NULL FROM c')).toBe('t\nSELECT 1')
 })
+
+test("a view's column that nothing reads takes another collation", async () => {
+  await db.ask(`CREATE VIEW v AS SELECT 1 AS n, 'a' COLLATE "POSIX" AS a; CREATE VIEW reader AS SELECT n FROM v`)
+  expect(await db.ask(`CREATE OR REPLACE VIEW v AS SELECT 1 AS n, 'a' COLLATE "C" AS a`)).toBe('CREATE VIEW')
+  expect(await db.ask('SELECT pg_collation_for(a) FROM v')).toContain('"C"')
+})
+
+test('LIKE copies what reads whole rows to a table of the same columns', async () => {
+  await db.ask(`CREATE TABLE t (gone text, a int, b int, CHECK (t IS NOT NULL)); ALTER TABLE t DROP gone;
+    CREATE UNIQUE INDEX ON t ((t))`)
+  expect(await db.ask('CREATE TABLE c (LIKE t INCLUDING ALL)')).toBe('CREATE TABLE')
+  expect(await db.ask('INSERT INTO c VALUES (1, 1), (1, 2), (2, 1)')).toBe('INSERT 0 3')
+  expect(await db.ask('INSERT INTO c VALUES (1, 2)')).toContain('23505')
+  expect(await db.ask('INSERT INTO c VALUES (1, NULL)')).toContain('23514')
+})
+
+test('a superuser alters predefined roles, and gives pg_database_owner members', async () => {
+  const answer =
+    await db.ask(`BEGIN; CREATE ROLE r; GRANT pg_database_owner TO r; GRANT pg_monitor TO pg_database_owner;
+    ALTER ROLE pg_monitor NOLOGIN; ALTER ROLE pg_monitor RESET ALL; SET ROLE r; CREATE TABLE public.t (); ROLLBACK`)
+  expect(answer).not.toContain('ERROR')
+})

@@ -117,7 +117,10 @@ function mayAlter(ddl: Ddl, role: RoleRow, change: Partial<RoleRow>): void {
 const tokensIn = (settings: readonly string[]): string =>
   settings.filter((each) => /^alopex_token\./i.test(each)).join('\0')
 
-const UNALTERABLE = 'Cannot alter reserved roles.'
+/** PostgreSQL refuses superusers too. */
+function refusePredefined(ddl: Ddl, { name }: RoleRow): void {
+  if (!me(ddl).superuser) refuseReserved(name, 'Cannot alter reserved roles.')
+}
 
 export function refuseReserved(name: string, detail = 'Role names starting with "pg_" are reserved.'): void {
   if (name.startsWith('pg_')) throw sqlError('42939', `role name "${name}" is reserved`, { detail })
@@ -168,7 +171,7 @@ export function registerRoles(): void {
     const role = ddl.editor.role(roleFrom(ddl, node.role!))!
     const options = roleOptions(ddl, node.options, role.name)
     const { change } = options
-    if (!options.names.has('rolemembers')) refuseReserved(role.name, UNALTERABLE)
+    if (!options.names.has('rolemembers')) refusePredefined(ddl, role)
     const onlyPassword = [...options.names].every((each) => each === 'password') && role.oid === roleOf(ddl)
     if (!onlyPassword) mayAlter(ddl, role, change)
     amend(ddl, role.oid, 'attributes', (now) => {
@@ -251,7 +254,7 @@ export function registerRoles(): void {
       node.database === undefined || node.database === '' ? '0' : String(requireDatabase(ddl, node.database).oid)
     if (node.role === undefined) throw notSupported('ALTER ROLE ALL SET')
     const role = ddl.editor.role(roleFrom(ddl, node.role))!
-    refuseReserved(role.name, UNALTERABLE)
+    refusePredefined(ddl, role)
     if (role.superuser ? !self.superuser : !self.superuser && !self.createRole && role.oid !== self.oid)
       throw sqlError('42501', role.superuser ? 'must be superuser to alter superusers' : 'permission denied')
     const settings = changeSettings(ddl, role.settings?.[scope] ?? [], node.setstmt!)
@@ -316,10 +319,12 @@ function requireAdmin(ddl: Ddl, role: RoleRow): void {
 function addMember(ddl: Ddl, group: Oid, member: Oid, admin: boolean, grantor: Oid): void {
   const row = ddl.editor.role(member)!
   const groupName = ddl.editor.role(group)!.name
-  // Who belongs to it differs from database to database.
-  if (group === DATABASE_OWNER) throw sqlError('XX000', `role "${groupName}" cannot have explicit members`)
-  if (member === DATABASE_OWNER) throw sqlError('XX000', `role "${row.name}" cannot be a member of any role`)
-  if (grantor !== roleOf(ddl) && !me(ddl).superuser) throw sqlError('42501', 'must be superuser to set grantor')
+  if (!me(ddl).superuser) {
+    // Who belongs to it differs from database to database.
+    if (group === DATABASE_OWNER) throw sqlError('XX000', `role "${groupName}" cannot have explicit members`)
+    if (member === DATABASE_OWNER) throw sqlError('XX000', `role "${row.name}" cannot be a member of any role`)
+    if (grantor !== roleOf(ddl)) throw sqlError('42501', 'must be superuser to set grantor')
+  }
   if (group === member || memberships(ddl.editor, group, false).has(member)) {
     throw sqlError('0LP01', `role "${groupName}" is a member of role "${row.name}"`)
   }

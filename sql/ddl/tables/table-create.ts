@@ -376,9 +376,12 @@ const renumber = (e: Expression, numbers: ReadonlyMap<number, number>): Expressi
       : node,
   )
 
-/** The new table's rows are of another type. */
-function refuseWholeRow(tree: unknown, detail: string): void {
-  if (nodesOf(tree).some((node) => node.kind === 'var' && node.column === 0))
+const shapeOf = ({ columns }: RelationRow): string =>
+  JSON.stringify(columns.filter(({ dropped }) => !dropped).map(({ name, type }) => [name, type]))
+
+/** The new table's rows would be read as the liked one's. PostgreSQL refuses also where they have the same columns. */
+function refuseWholeRow(from: RelationRow, table: RelationRow, tree: unknown, detail: string): void {
+  if (shapeOf(from) !== shapeOf(table) && nodesOf(tree).some((node) => node.kind === 'var' && node.column === 0))
     throw sqlError('0A000', 'cannot convert whole-row table reference', { detail })
 }
 
@@ -386,6 +389,8 @@ function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Li
   for (const constraint of from.constraints) {
     if (constraint.type !== 'c') continue
     refuseWholeRow(
+      from,
+      table,
       constraint.check,
       `Constraint "${constraint.name}" contains a whole-row reference to table "${from.name}".`,
     )
@@ -422,7 +427,7 @@ async function likeIndexes(ddl: Ddl, table: RelationRow, { from, numbers, option
   for (const [old, number] of numbers) columns[old] = number
   for (const each of from.indexes) {
     const { name, index } = current(ddl, each)
-    refuseWholeRow(index, `Index "${name}" contains a whole-row table reference.`)
+    refuseWholeRow(from, table, index, `Index "${name}" contains a whole-row table reference.`)
     requireUsageIn(ddl, index)
     const made = copyIndex(ddl, from, each, table.oid, columns)
     const comment = ddl.editor.comment(CLASS.relation, each, 0)

@@ -6,6 +6,8 @@ import type { ViewStmt } from '@pgsql/types'
 import { oid } from '../../../storage/keys/brand.ts'
 import { bind, coerceTo, namesOf, outputColumns, settle, typeName } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import { queryText, systemScope } from '../../catalog/print/deparse.ts'
+import { references } from '../../catalog/system-tables/virtual-depend.ts'
 import { CONFLICT } from '../../plan/collation.ts'
 import type { ColumnInfo, FromItem, Query, Relation } from '../../plan/query.ts'
 import { notUpdatable } from '../../plan/updatable.ts'
@@ -29,7 +31,7 @@ import { requireTypeUsage, requireUsageIn } from '../privileges/type-usage.ts'
 import { checkColumnType } from '../tables/columns.ts'
 import { optionList } from '../tables/options.ts'
 import { prepareTemporary } from '../tables/temporary.ts'
-import { followRowShapes } from '../types/row-shapes.ts'
+import { followRowShapes, isAnyUsed } from '../types/row-shapes.ts'
 import { freeTypeName, putRowType } from '../types/types.ts'
 
 export function registerViews(): void {
@@ -82,7 +84,7 @@ async function createView(ddl: Ddl, node: ViewStmt): Promise<void> {
     if (node.replace !== true) throw sqlError('42P07', `relation "${existing.name}" already exists`)
     if (existing.kind !== 'v') throw sqlError('42809', `"${existing.name}" is not a view`)
     requireOwner(ddl, existing.owner, KIND_WORDS.v, existing.name)
-    checkReplacement(ddl, existing, columns)
+    checkReplacement(ddl, existing, columns, query)
     for (const column of columns.slice(existing.columns.length))
       checkColumnType(ddl, column.name, column.type, [existing.rowType])
     const { options: _, ...rest } = existing
@@ -180,8 +182,14 @@ export function columnsFrom(ddl: Ddl, infos: readonly ColumnInfo[], isView = fal
   })
 }
 
-function checkReplacement(ddl: Ddl, existing: RelationRow, columns: readonly ColumnRow[]): void {
+function checkReplacement(ddl: Ddl, existing: RelationRow, columns: readonly ColumnRow[], query: Query): void {
   const b = binder(ddl)
+  // Release 0.1.0 found other collations for the same query.
+  const isRepeated = (): boolean => {
+    const { view } = existing
+    const scope = systemScope(ddl.editor)
+    return view !== undefined && 'query' in view && queryText(scope, view.query) === queryText(scope, query)
+  }
   const old = existing.columns.filter((column) => !column.dropped)
   if (columns.length < old.length) throw sqlError('42P16', 'cannot drop columns from view')
   old.forEach((before, i) => {
@@ -197,11 +205,20 @@ function checkReplacement(ddl: Ddl, existing: RelationRow, columns: readonly Col
         `cannot change data type of view column "${before.name}" from ${typeName(b, before.type, before.typmod)} to ${typeName(b, now.type, now.typmod)}`,
       )
     }
-    if (now.collation !== before.collation) {
+    if (now.collation !== before.collation && isBoundElsewhere(ddl, existing, before) && !isRepeated()) {
       const [from, to] = [before, now].map(({ collation }) => ddl.editor.collation(collation)?.name)
       throw sqlError('42P16', `cannot change collation of view column "${before.name}" from "${from}" to "${to}"`)
     }
   })
+}
+
+/** What has the column in a stored tree keeps the collation that it was bound with. */
+function isBoundElsewhere(ddl: Ddl, view: RelationRow, { number }: ColumnRow): boolean {
+  const trees = [...ddl.editor.ownAll('relation')].map((row) => [row.view, row.policies, row.rules])
+  const isRead = references(ddl.editor, trees, undefined).some(
+    ({ object, sub }) => object === view.oid && sub === number,
+  )
+  return isRead || isAnyUsed(ddl, new Set([view.rowType]))
 }
 
 /** Whether it is the view as an item of FROM, or the table that the view was. */

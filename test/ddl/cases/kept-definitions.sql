@@ -1,5 +1,6 @@
 -- Changes that would leave a definition saying what it does not do.
 create view v as select 'a'::text collate "C" as a;
+create view reader as select max(a) from v;
 create or replace view v as select 'a'::text collate "POSIX" as a;
 create or replace view v as select 'a'::text as a;
 create or replace view v as select 'b'::text collate "C" as a;

@@ -1,6 +1,7 @@
 -- The predefined roles stay as they are.
 create role manager createrole;
 create role managed;
+set role manager;
 begin;
 alter role pg_read_all_data login;
 rollback;
@@ -12,7 +13,6 @@ alter role pg_monitor set work_mem = 100;
 rollback;
 grant pg_database_owner to managed;
 grant manager to pg_database_owner;
-set role manager;
 grant pg_monitor to managed granted by postgres;
 reset role;
 drop role manager, managed;
