@@ -27,12 +27,17 @@ import type { Line, Transport } from './transport.ts'
 
 const REASON_LENGTH_MAX = 300
 
+interface Greeting extends Hello {
+  /** It sends and takes beats (transport.ts). Earlier releases do not. */
+  readonly beats?: boolean
+}
+
 interface Connection extends Remote {
   readonly line: Line
   readonly isOutgoing: boolean
   /** Somebody waits, here or there: until all is sent, each answer brings the next batch. */
   isAwaited: boolean
-  /** Who waits for an answer to `ask`, oldest first. undefined: the line has ended. */
+  /** Who waits for an answer to `ask`, oldest first. undefined: the line has ended, or is silent. */
   readonly asking: ((level: Level | undefined) => void)[]
 }
 
@@ -65,7 +70,7 @@ export class Exchange {
   }
 
   #connectionTo(id: string): Connection | undefined {
-    return [...this.#connections].findLast(({ node }) => node === id)
+    return [...this.#connections].findLast(({ node, line }) => node === id && !line.isSilent)
   }
 
   // ── Lines ──
@@ -137,16 +142,24 @@ export class Exchange {
     this.inBackground(answer().catch((error: Error) => refuse(line, error)))
   }
 
-  #hello(): Hello {
+  #hello(): Greeting {
     const { id, writer } = this.#identity
     if (id === null) throw new SyncError('no_node_id', 'this node has no id yet')
-    return { type: 'hello', versions: VERSIONS, node: id, writer, heedsDrops: true, pairsColumns: this.#mayRename }
+    return {
+      type: 'hello',
+      versions: VERSIONS,
+      node: id,
+      writer,
+      heedsDrops: true,
+      beats: true,
+      pairsColumns: this.#mayRename,
+    }
   }
 
   #checked(message: Message): Remote {
     if (message.type === 'refusal') throw refusal(message.reason)
     if (message.type !== 'hello') throw new SyncError('protocol', 'a line begins with hello')
-    const { versions, node, writer, to } = message
+    const { versions, node, writer, to, beats }: Greeting = message
     const { id } = this.#identity
     if (!versions.some((version) => VERSIONS.includes(version)))
       throw new SyncError('refused', `${id} speaks version ${VERSIONS.join(', ')} of sync, and ${node} does not`)
@@ -154,12 +167,13 @@ export class Exchange {
       throw new SyncError('refused', `two nodes have the id ${node}`)
     if (to !== undefined && to !== id) throw new SyncError('refused', `${id} answers there, not ${to}`)
     const pairsColumns = this.#mayRename && message.pairsColumns === true
-    return { node, writer, heedsDrops: message.heedsDrops === true, pairsColumns }
+    return { node, writer, heedsDrops: message.heedsDrops === true, beats: beats === true, pairsColumns }
   }
 
   #serve(line: Line, remote: Remote, isOutgoing: boolean): void {
     const connection: Connection = { ...remote, line, isOutgoing, asking: [], isAwaited: false }
     this.#connections.add(connection)
+    if (remote.beats) this.#watch(connection)
     // Until its columns are compared, the line may end as the last one did.
     if (!remote.pairsColumns) this.errors.delete(remote.node)
     this.#missed.delete(remote.node)
@@ -170,7 +184,7 @@ export class Exchange {
     this.inBackground(
       serve()
         .catch((error: Error) => {
-          this.errors.set(remote.node, error.message)
+          if (!line.isSilent || !this.isConnected(remote.node)) this.errors.set(remote.node, error.message)
           refuse(line, error)
         })
         .finally(() => {
@@ -178,6 +192,20 @@ export class Exchange {
           for (const answer of connection.asking) answer(undefined)
         }),
     )
+  }
+
+  /** A silent line counts as none, so its peer is called again. It ends only once there is another: the peer may just stand still. */
+  #watch({ node, line, asking }: Connection): void {
+    let wasSilent = false
+    line.beat(() => {
+      if (line.isSilent) {
+        // They keep their places, since the answers may still come.
+        for (const answer of asking) answer(undefined)
+        if (this.isConnected(node)) line.cut()
+        else if (!wasSilent) this.errors.set(node, 'the connection has gone silent')
+      } else if (wasSilent) this.errors.delete(node)
+      wasSilent = line.isSilent
+    })
   }
 
   async #handle(connection: Connection, message: Message): Promise<void> {

@@ -24,6 +24,7 @@ export interface Remote {
   readonly node: string
   readonly writer: string
   readonly heedsDrops: boolean
+  readonly beats: boolean
   /** Both sides do. */
   readonly pairsColumns: boolean
 }

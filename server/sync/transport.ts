@@ -19,6 +19,11 @@ const MESSAGE_BYTES_MAX = 2 * HISTORY_BYTES_MAX
 const UNSENT_BYTES_MAX = 2 * MESSAGE_BYTES_MAX
 const LINES_MAX = 256
 const KEEP_ALIVE_MS = 15_000
+/** A message of no length, which says only that the line carries. */
+const BEAT = Buffer.alloc(4)
+const BEAT_MS = 10_000
+/** Counted, not timed: this process may be the one that stood still. */
+const MISSED_BEATS_MAX = 3
 
 /** Slow on purpose: a secret may be guessable. */
 export const keyOf = (secret: string): Buffer => scryptSync(secret, 'alopex sync', 32)
@@ -37,6 +42,9 @@ export class Line {
   #peeked: Message | undefined
   #bytesMax = HELLO_BYTES_MAX
   readonly #hello: NodeJS.Timeout
+  /** Since the reader began to wait for the next bytes. undefined: it is busy with those that came. */
+  #missedBeats: number | undefined
+  #isBeating = false
 
   constructor(socket: net.Socket) {
     this.#socket = socket
@@ -46,6 +54,26 @@ export class Line {
     socket.on('error', () => {})
     this.#hello = setTimeout(() => this.cut(new SyncError('ETIMEDOUT', 'connection timed out')), HELLO_MS)
     socket.once('close', () => clearTimeout(this.#hello))
+  }
+
+  /**
+   * Both ends have agreed to. TCP's keepalives rest while anything is unacknowledged, and a proxy answers them itself. Beats go on
+   * however long a message takes to be handled, and any byte counts as one.
+   */
+  beat(onBeat: () => void): void {
+    if (this.#socket.destroyed) return
+    this.#isBeating = true
+    const timer = setInterval(() => {
+      if (this.#socket.writable && this.#socket.writableLength === 0) this.#socket.write(BEAT)
+      if (this.#missedBeats !== undefined) this.#missedBeats++
+      onBeat()
+    }, BEAT_MS).unref()
+    this.#socket.once('close', () => clearInterval(timer))
+  }
+
+  /** Until the next byte comes. */
+  get isSilent(): boolean {
+    return (this.#missedBeats ?? 0) > MISSED_BEATS_MAX
   }
 
   /** What `read` gives next. */
@@ -58,7 +86,9 @@ export class Line {
     const peeked = this.#peeked
     this.#peeked = undefined
     if (peeked !== undefined) return peeked
-    const length = (await this.#take(4)).readUInt32BE()
+    let length: number
+    do length = (await this.#take(4)).readUInt32BE()
+    while (length === 0 && this.#isBeating)
     if (length > this.#bytesMax)
       throw new SyncError('protocol', 'the message is too long, or only one of the two nodes has a secret')
     const text = (await this.#take(length)).toString()
@@ -69,7 +99,9 @@ export class Line {
 
   async #take(bytes: number): Promise<Buffer> {
     while (this.#pendingBytes < bytes) {
+      this.#missedBeats = 0
       const chunk = await this.#chunks.next().catch((error: unknown) => Promise.reject(explained(error)))
+      this.#missedBeats = undefined
       if (chunk.done === true) throw closed()
       this.#pending.push(chunk.value)
       this.#pendingBytes += chunk.value.length
