@@ -6,7 +6,7 @@
  *                      docs.parquet …         each with its own table's schema: it can be read alone
  */
 
-import { createWriteStream, existsSync } from 'node:fs'
+import { createWriteStream, existsSync, rmSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -107,6 +107,7 @@ export async function exportTables(
     )
   }
   const workplace = await mkdtemp(`${to}.partial-`)
+  const spare = removeOnSignal(workplace)
   const partial = join(workplace, 'export')
   let rows = 0
   const write = async (table: Found, file: string, metadata: object): Promise<number> => {
@@ -138,11 +139,14 @@ export async function exportTables(
     }
     if (tables.length > 1) for (const name of await readdir(partial)) await sync(join(partial, name))
     await sync(partial)
+    // For a moment, both the earlier export and the new one lie there.
+    spare()
     if (await isEarlierExport(to)) await rename(to, join(workplace, 'earlier'))
     await rename(partial, to)
     // A drop box may be written to, and not read.
     await sync(dirname(to)).catch((error: NodeJS.ErrnoException) => error.code === 'EACCES' || Promise.reject(error))
   } finally {
+    spare()
     await rm(workplace, { recursive: true, force: true })
   }
   progress.end()
@@ -153,6 +157,22 @@ export async function exportTables(
     ...(required.length > 0 && { required }),
     ...(isUnsteady ? { isUnsteady } : {}),
   }
+}
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+
+/** The signal then ends the process as it would have. Gives what calls that off. */
+function removeOnSignal(folder: string): () => void {
+  const spare = (): void => {
+    for (const signal of SIGNALS) process.off(signal, remove)
+  }
+  const remove = (signal: NodeJS.Signals): void => {
+    spare()
+    rmSync(folder, { recursive: true, force: true, maxRetries: 2 })
+    process.kill(process.pid, signal)
+  }
+  for (const signal of SIGNALS) process.on(signal, remove)
+  return spare
 }
 
 function named(tables: readonly Found[], name: string): Found {
