@@ -314,8 +314,7 @@ function commands(): Command {
     .argument('[node]', 'which one (the one that is asked)')
     .option('--force', 'though the old primary may have answered what this node lacks')
     .action(async (node: string | undefined, { force, ...server }: Server & { readonly force?: true }) => {
-      const loss = await promote(connectionOf(server), node, force === true)
-      say(loss ?? 'the primary has handed over: nothing is lost')
+      say(await promote(connectionOf(server), node, force === true))
     })
   connecting(replication.command('lost'))
     .description(

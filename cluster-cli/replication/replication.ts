@@ -167,22 +167,23 @@ export async function addNode(
 
 /**
  * The primary hands over where there is one. Where none can be reached or elected, `isForced` makes the node the primary all the
- * same; gives what that may lose. Without a name: the node that is asked.
+ * same; says what that may lose. Without a name: the node that is asked.
  */
 export async function promote(
   connection: pg.ClientConfig,
   name: string | undefined,
   isForced: boolean,
-): Promise<string | undefined> {
+): Promise<string> {
   const { nodes } = await connected(connection, readStatus)
   const node = name === undefined ? undefined : nodes.find((each) => each.name === name)
   if (name !== undefined && node === undefined) throw new Error(`there is no node named "${name}"`)
   const at = node === undefined ? connection : { ...connection, ...addressOf(node.address) }
-  if (nodes.some(({ role, state }) => role === 'primary' && state === 'leading')) {
+  const primary = nodes.find(({ role, state }) => role === 'primary' && state === 'leading')
+  if (primary !== undefined) {
     const self = node?.name ?? nodes.find(({ last_contact_ms: silence }) => silence === 0)?.name
     if (nodes.some((each) => each.name === self && each.role === 'primary')) return `"${self}" is the primary already.`
     await switchOver(connection, self)
-    return undefined
+    return `"${primary.name}" was the primary, and has handed over: nothing is lost by that`
   }
   const rows = await connected(at, (client) =>
     client.query<{ loss: string }>('select alopex_promote($1) as loss', [isForced]),
