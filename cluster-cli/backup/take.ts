@@ -6,6 +6,7 @@
 import pg from 'pg'
 import { connectTo } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { warnOfSilence } from '../../server/transfer/changes/silence.ts'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
@@ -43,6 +44,7 @@ export async function takeBackup(
   )
   client.on('notice', ({ message }) => process.stderr.write(`alopex-cli: ${message}\n`))
   try {
+    await warnOfSilence(client, connection)
     return await takeFrom(archive, client, progress)
   } finally {
     await client.end()

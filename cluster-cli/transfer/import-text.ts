@@ -14,7 +14,7 @@ import {
   understand,
 } from '../../server/transfer/delimited/load.ts'
 import { unpackedName } from '../../server/transfer/file-bytes.ts'
-import { type Where, withClient } from '../../server/transfer/place.ts'
+import { importInto, type Where, withClient } from '../../server/transfer/place.ts'
 import { progressOn } from '../../server/transfer/progress.ts'
 import type { TextOptions } from './transfer.ts'
 
@@ -37,7 +37,7 @@ export async function importText(path: string, where: Where, options: TextOption
     const answer = await ask(`Load ${understood.rows} rows into the table ${table}? [Y/n] `)
     if (!/^(?:y(?:es)?)?$/i.test(answer)) return
   }
-  const rows = await withClient(where, (client) => loadText(client, understood, table, progressOn(process.stderr)))
+  const rows = await importInto(where, (client) => loadText(client, understood, table, progressOn(process.stderr)))
   process.stdout.write(`${rows} rows are in the table ${table}\n`)
 }
 

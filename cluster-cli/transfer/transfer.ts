@@ -115,8 +115,8 @@ export function addTransfer(
         await importText(from, where, options)
         return
       }
-      const { importTables, progress, withClient } = await load()
-      const { tables, rows, warnings } = await withClient(where, (client) =>
+      const { importInto, importTables, progress } = await load()
+      const { tables, rows, warnings } = await importInto(where, (client) =>
         importTables(
           client,
           { from, append: options.append === true, ...(options.table !== undefined && { table: options.table }) },

@@ -2,7 +2,7 @@
 import { Command, CommanderError } from 'commander'
 import { ConfigError } from '../config/config.ts'
 import { importTables } from './import.ts'
-import { withClient } from './place.ts'
+import { importInto } from './place.ts'
 import { progressOn } from './progress.ts'
 
 interface Options {
@@ -33,7 +33,7 @@ export async function importHere(args: readonly string[], env: NodeJS.ProcessEnv
     throw new ConfigError(error.message.replace(/^error: /, ''))
   }
   const { from, data, dbname, append } = command.opts<Options>()
-  const { tables, rows, warnings } = await withClient({ folder: data, database: dbname }, (client) =>
+  const { tables, rows, warnings } = await importInto({ folder: data, database: dbname }, (client) =>
     importTables(client, { from, append: append === true }, progressOn(process.stderr)),
   )
   for (const warning of warnings ?? []) process.stderr.write(`warning: ${warning}\n`)

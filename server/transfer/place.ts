@@ -10,7 +10,9 @@ import { ConfigError } from '../config/config.ts'
 import { connectTo } from '../connect.ts'
 import { Config, Database } from '../library/alopex.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
+import { warnOfSilence } from './changes/silence.ts'
 import { quoted } from './formats.ts'
+import { mayHaveCommitted } from './unanswered.ts'
 
 export type Where = { readonly folder: string; readonly database: string } | { readonly server: pg.ClientConfig }
 
@@ -26,11 +28,32 @@ export async function withClient<T>(where: Where, work: (client: pg.ClientBase) 
   try {
     return await connected(where, work)
   } catch (error) {
-    if (!(error instanceof pg.DatabaseError)) throw error
-    const { message, detail, hint, where: context } = error
-    const more = [detail, hint, context].filter((part) => part !== undefined && part !== '')
-    throw new ConfigError([message, ...more].join('\n  '))
+    throw forUser(error)
   }
+}
+
+/** As `withClient`, for work that adds rows: whoever takes a lost answer for a failure would add them twice. */
+export async function importInto<T>(where: Where, load: (client: pg.ClientBase) => Promise<T>): Promise<T> {
+  let isLoaded = false
+  try {
+    return await connected(where, async (client) => {
+      const result = await load(client)
+      isLoaded = true
+      return result
+    })
+  } catch (error) {
+    if (!isLoaded || !mayHaveCommitted(error)) throw forUser(error)
+    throw new ConfigError(
+      `the commit was not confirmed (${(error as Error).message}): either everything was imported or nothing. Look at the tables before you import again`,
+    )
+  }
+}
+
+function forUser(error: unknown): unknown {
+  if (!(error instanceof pg.DatabaseError)) return error
+  const { message, detail, hint, where: context } = error
+  const more = [detail, hint, context].filter((part) => part !== undefined && part !== '')
+  return new ConfigError([message, ...more].join('\n  '))
 }
 
 /** Makes the database where there is none of that name. */
@@ -52,6 +75,7 @@ async function reached<T>(where: Where, work: (client: pg.ClientBase) => Promise
   if ('server' in where) {
     const client = await connectTo({ ...where.server, application_name: 'alopex-cli' })
     try {
+      await warnOfSilence(client, where.server)
       return await work(client)
     } finally {
       await client.end()

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
+import { connectTo } from '../../connect.ts'
 
 const LOOK_MS = 15_000
 /** One look may come just as the answer sets out. */
@@ -19,21 +20,39 @@ interface Watching {
   readonly lookMs?: number
   /** A server that does not answer the second connection either is given up, since another may have taken its place. */
   readonly mustAnswer?: boolean
+  /** Called once, in place of ending the connection. */
+  readonly onSilence?: (socket: Socket) => void
 }
 
 /** For as long as `client` lives; what it waits for then fails with ETIMEDOUT. `connect` gives up by itself in time. */
 export async function watchForSilence(
   client: pg.Client,
   connect: () => Promise<pg.Client>,
-  { lookMs = LOOK_MS, mustAnswer = false }: Watching = {},
+  { lookMs = LOOK_MS, mustAnswer = false, onSilence = giveUp }: Watching = {},
 ): Promise<void> {
   const { rows } = await client.query<{ pid: number }>('SELECT pg_catalog.pg_backend_pid() AS pid')
   const ofFailure = (error: unknown): SessionState =>
     !mustAnswer || error instanceof pg.DatabaseError ? 'working' : 'gone'
-  void watch(client, () => stateOf(connect, Number(rows[0]!.pid)).catch(ofFailure), lookMs)
+  void watch(client, () => stateOf(connect, Number(rows[0]!.pid)).catch(ofFailure), lookMs, onSilence)
 }
 
-async function watch(client: pg.Client, ask: () => Promise<SessionState>, lookMs: number): Promise<void> {
+/**
+ * For a command that does not try again by itself. It goes on waiting: behind a pooler or a balancer, the second connection may
+ * be told of another session than the one that works.
+ */
+export function warnOfSilence(client: pg.Client, config: pg.ClientConfig, lookMs: number = LOOK_MS): Promise<void> {
+  const connect = () => connectTo({ ...config, database: client.database, connectionTimeoutMillis: LOOK_MS })
+  const warning =
+    'warning: no answer comes, and the server shows no work for this command: the connection may be lost. Still waiting; Ctrl+C ends it\n'
+  return watchForSilence(client, connect, { lookMs, onSilence: () => process.stderr.write(warning) })
+}
+
+async function watch(
+  client: pg.Client,
+  ask: () => Promise<SessionState>,
+  lookMs: number,
+  onSilence: (socket: Socket) => void,
+): Promise<void> {
   const socket = client.connection.stream as Socket
   const waits = (): boolean => !(client as { readyForQuery?: boolean }).readyForQuery && !socket.isPaused()
   let answeredBytes = socket.bytesWritten
@@ -51,6 +70,10 @@ async function watch(client: pg.Client, ask: () => Promise<SessionState>, lookMs
     const mayBeUploading = socket.bytesWritten - answeredBytes > looks * lookMs * SLOWEST_UPLOAD
     isSilent = looks >= LOOKS && (state === 'gone' || !mayBeUploading)
   }
+  onSilence(socket)
+}
+
+function giveUp(socket: Socket): void {
   socket.destroy(Object.assign(new Error('the connection has gone silent'), { code: 'ETIMEDOUT' }))
 }
 
