@@ -36,6 +36,9 @@ export interface Plan {
   say(line: string): void
 }
 
+/** A database before its switch; or it has moved already, to this target or to another. */
+type Standing = 'ready' | 'arrived' | 'elsewhere'
+
 export async function migrate(plan: Plan): Promise<void> {
   const { routes, empty } = await withConnections((connections) => prepare(connections, plan))
   if (routes.length === 0) throw new Error('the source has nothing to move: all its databases are empty')
@@ -135,15 +138,17 @@ async function switchOver(
   { address, say }: Plan,
   together: (work: (run: Run) => Promise<void>) => Promise<void>,
 ): Promise<void> {
-  let isLeft = false
+  const standings = new Set<Standing>()
   let preparing = 0
   await together(async (run) => {
     preparing++
-    if (await run.prepareSwitch().finally(() => preparing--)) isLeft = true
+    standings.add(await run.prepareSwitch().finally(() => preparing--))
     // A larger database may take longer than the source keeps this one's changes.
     await run.keepCurrent(() => preparing === 0)
   })
-  if (!isLeft) return
+  // One database that has gone its own way does not keep the others of its server from moving.
+  if (standings.size === 1 && standings.has('elsewhere')) throw new Error('nothing was moved to this target')
+  if (!standings.has('ready')) return
   for (let round = 0, beforeMs = Number.POSITIVE_INFINITY; round < NEAR.rounds; round++) {
     const roundBegan = performance.now()
     await together((run) => run.catchUp())
@@ -246,13 +251,12 @@ class Run {
     }
   }
 
-  /** False: there is nothing left to do. */
-  async prepareSwitch(): Promise<boolean> {
+  async prepareSwitch(): Promise<Standing> {
     const migration = await this.#open(true)
     this.#keeper = await migration.takeGate()
     const state = await migration.source.state()
     if (migration.phase === 'switched') {
-      if (state !== 'open') return true
+      if (state !== 'open') return 'ready'
       this.#migration = undefined
       throw new Error(UNDONE)
     }
@@ -261,11 +265,12 @@ class Run {
       throw new Error('has moved to another server, and this target lacks its last changes: drop the target database')
     }
     if (state === 'moved') {
+      const isElsewhere = await migration.hasNothingArrived()
       this.#route.say(
-        `has moved already${(await migration.isTargetEmpty()) ? ', but the target has nothing of it: to move it there, --undo first' : ''}`,
+        `has moved already${isElsewhere ? ', but the target has nothing of it: to move it there, --undo first' : ''}`,
       )
       this.#migration = undefined
-      return false
+      return isElsewhere ? 'elsewhere' : 'arrived'
     }
     this.#hasStoppedWrites = state === 'stopped'
     await migration.fill(true)
@@ -274,7 +279,7 @@ class Run {
     await migration.refreshViews()
     this.#hasStoppedWrites = true
     await migration.source.prepareStop()
-    return true
+    return 'ready'
   }
 
   async catchUp(): Promise<void> {
@@ -293,8 +298,11 @@ class Run {
 
   async complete(): Promise<void> {
     if (this.#migration?.phase !== 'following') return
-    await this.#migration.complete()
-    this.#hasStoppedWrites = false
+    try {
+      await this.#migration.complete()
+    } finally {
+      if (this.#migration.mayBeSwitched) this.#hasStoppedWrites = false
+    }
   }
 
   async announce(address: string): Promise<void> {

@@ -20,6 +20,7 @@ import { prepareExtensions } from '../../server/transfer/extensions.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/run-all.ts'
 import { withoutKnownSupports } from '../../server/transfer/supports.ts'
+import { mayHaveCommitted } from '../../server/transfer/unanswered.ts'
 import { otherGenerated, otherOrder, withReason } from './computed.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
@@ -56,6 +57,9 @@ const HASTE_MS = 5
 
 export const UNDONE = 'the switch was undone, and the source has taken writes since: drop the target database'
 
+/** What a commit at the target leads to. copied: the end of a migration that is not live. */
+type Milestone = Progress['phase'] | 'copied'
+
 export interface Route {
   readonly from: pg.ClientConfig
   readonly to: pg.ClientConfig
@@ -76,6 +80,8 @@ export class Migration {
   readonly #to: pg.Client
   readonly #applier: Applier
   #progress: Progress | undefined
+  /** The target may have come so far: its commit has not been answered. */
+  #unconfirmed: Milestone | undefined
   #stream: Stream | undefined
   #comparedAt = Number.NEGATIVE_INFINITY
   #viewMarks: ReadonlyMap<string, string> | undefined
@@ -101,6 +107,11 @@ export class Migration {
     return this.#progress?.phase
   }
 
+  /** Then a write at the source would make the target worthless. */
+  get mayBeSwitched(): boolean {
+    return (this.#unconfirmed ?? this.phase) === 'switched'
+  }
+
   /** Becomes the only one that writes to the target. `takesOver`: one that keeps it current is asked to end. */
   async claim(takesOver: boolean): Promise<void> {
     if (takesOver) await this.#to.query(`SELECT pg_advisory_lock(${WANTED})`)
@@ -119,8 +130,8 @@ export class Migration {
 
   // ── The first copy ─────────────────────────────────────────────────────────────────────────────────────────────
 
-  isTargetEmpty(): Promise<boolean> {
-    return isEmpty(this.#to)
+  async hasNothingArrived(): Promise<boolean> {
+    return (await isEmpty(this.#to)) && !(await isEmpty(this.#from))
   }
 
   /** Throws away what an unfinished migration has brought. */
@@ -140,7 +151,7 @@ export class Migration {
     if (this.phase === 'following' || this.phase === 'switched') return
     if (isLive) await this.source.check()
     if (this.#progress === undefined) {
-      if (!(await this.isTargetEmpty())) throw new Error('the target database is not empty')
+      if (!(await isEmpty(this.#to))) throw new Error('the target database is not empty')
       await this.#to.query('BEGIN')
       await this.#note({ phase: 'new' })
     }
@@ -164,7 +175,7 @@ export class Migration {
       this.#route.say(note)
     await refreshViews(this.#from, this.#to)
     await dropProgress(this.#to)
-    await this.#to.query('COMMIT')
+    await this.#commit('copied')
     this.#progress = undefined
   }
 
@@ -223,8 +234,15 @@ export class Migration {
     const name = `${OWN_SCHEMA}_${randomBytes(8).toString('hex')}`
     const progress = { name, definitions: { tables: [], statements: [] }, position: 0n, ...this.#progress, ...change }
     await writeProgress(this.#to, progress)
-    await this.#to.query('COMMIT')
+    await this.#commit(progress.phase)
     this.#progress = progress
+  }
+
+  async #commit(milestone: Milestone): Promise<void> {
+    await this.#to.query('COMMIT').catch((error: unknown) => {
+      if (mayHaveCommitted(error)) this.#unconfirmed = milestone
+      throw error
+    })
   }
 
   // ── Changes ────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -393,7 +411,7 @@ export class Migration {
 
   /** From here on there is no way back but `--undo`. */
   async complete(): Promise<void> {
-    await this.#to.query('COMMIT')
+    await this.#commit('switched')
     this.#progress = { ...this.#progress!, phase: 'switched' }
   }
 
@@ -410,8 +428,12 @@ export class Migration {
     if (this.#progress === undefined) return undefined
     const { name, phase } = this.#progress
     if (phase === 'switched') return await this.#afterSwitch()
+    if (this.#unconfirmed === 'switched')
+      return 'The target has not confirmed the switch, so the source still refuses writes: --switch ends it, and --undo takes it back.'
+    if (this.#unconfirmed === 'copied')
+      return 'The target has not confirmed the end of the copy. Run the same command: if it finds the target not empty, everything is there.'
     const kept = this.source.kept(name)
-    if (phase === 'following' && !(error instanceof BrokenOff))
+    if ((this.#unconfirmed ?? phase) === 'following' && !(error instanceof BrokenOff))
       return `The same command goes on from here; until then, or --undo, ${kept}.`
     const again = error instanceof BrokenOff ? '--anew empties the target database, and begins again.' : undefined
     try {
