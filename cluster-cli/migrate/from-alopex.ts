@@ -17,6 +17,8 @@ import type { Definitions } from './definitions.ts'
 import { redefined, type Source } from './source.ts'
 
 const ENDING_MS = 30_000
+/** A setting of the database that means nothing to the server. */
+const STOPPED_FOR = 'alopex_migration.stopped_for'
 
 interface Told {
   readonly change: 'row' | 'truncate' | 'definition' | 'end'
@@ -103,7 +105,13 @@ export class AlopexSource implements Source {
   /** A hold ends by itself. */
   async release(): Promise<void> {}
 
-  async prepareStop(): Promise<void> {}
+  prepareStop(name: string): Promise<void> {
+    return this.#alter(`SET ${STOPPED_FOR} = ${literal(name)}`)
+  }
+
+  stoppedFor(): Promise<string | undefined> {
+    return this.#setting(STOPPED_FOR)
+  }
 
   async stopWrites(): Promise<void> {
     await this.#refuseClients(MOVING)
@@ -128,8 +136,9 @@ export class AlopexSource implements Source {
     }
   }
 
-  resumeWrites(): Promise<void> {
-    return this.#alter(`RESET ${MOVED_TO}`)
+  async resumeWrites(): Promise<void> {
+    await this.#alter(`RESET ${MOVED_TO}`)
+    await this.#alter(`RESET ${STOPPED_FOR}`)
   }
 
   async #alter(how: string): Promise<void> {
@@ -137,10 +146,15 @@ export class AlopexSource implements Source {
   }
 
   async state(): Promise<'open' | 'stopped' | 'moved'> {
+    const address = await this.#setting(MOVED_TO)
+    return address === undefined ? 'open' : address === MOVING ? 'stopped' : 'moved'
+  }
+
+  async #setting(name: string): Promise<string | undefined> {
     const text = `SELECT setting FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase, unnest(setconfig) setting
       WHERE datname = current_database() AND setrole = 0 AND starts_with(setting, $1)`
-    const [setting] = await column(this.#client, text, [`${MOVED_TO}=`])
-    return setting === undefined ? 'open' : setting === `${MOVED_TO}=${MOVING}` ? 'stopped' : 'moved'
+    const [setting] = await column(this.#client, text, [`${name}=`])
+    return setting?.slice(name.length + 1)
   }
 }
 

@@ -167,15 +167,21 @@ export class PostgresSource implements Source {
   }
 
   /** Table by table: holding one lock while it waits for the next, it would deadlock with clients. */
-  async prepareStop(): Promise<void> {
+  async prepareStop(name: string): Promise<void> {
     await this.#client.query(`BEGIN; CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA}`)
     await requireOwnSchemas(this.#client, 'source')
     if ((await this.state()) === 'open') await this.#define(PASSING)
+    await this.#client.query(`COMMENT ON FUNCTION ${REFUSAL} IS ${literal(name)}`)
     await this.#client.query('COMMIT')
     for (const table of await tableNames(this.#client))
       await this.#client.query(`SET LOCAL lock_timeout = ${LOCK_TIMEOUT_MS};
         CREATE OR REPLACE TRIGGER ${OWN_SCHEMA} BEFORE INSERT OR UPDATE OR DELETE OR TRUNCATE ON ${table} EXECUTE FUNCTION ${REFUSAL};
         ALTER TABLE ONLY ${table} ENABLE ALWAYS TRIGGER ${OWN_SCHEMA}`)
+  }
+
+  async stoppedFor(): Promise<string | undefined> {
+    const text = "SELECT obj_description(to_regprocedure($1), 'pg_proc')"
+    return (await column<string | null>(this.#client, text, [REFUSAL]))[0] ?? undefined
   }
 
   async stopWrites(): Promise<void> {

@@ -58,7 +58,8 @@ const notCarried = (by: string) => ({
   'tokens for HTTP and gRPC':
     "pg_db_role_setting, unnest(setconfig) setting WHERE starts_with(setting, 'alopex_token.')",
   'default privileges': 'pg_default_acl',
-  'settings of the database or of roles': `pg_db_role_setting WHERE setconfig::text !~ '^{alopex.moved_to=[^,]*}$'
+  'settings of the database or of roles': `pg_db_role_setting
+    WHERE setconfig::text !~ '^{((alopex.moved_to|alopex_migration.stopped_for)=[^,]*,?)+}$'
     AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,
 })
 

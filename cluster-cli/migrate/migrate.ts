@@ -14,7 +14,7 @@ import { explained } from '../printing.ts'
 import { addressText, Connections, column, isPassing, withConnections } from './connections.ts'
 import { databaseRights, isEmpty } from './definitions.ts'
 import { takeGate } from './gate.ts'
-import { Migration, openSource, type Route, UNDONE } from './migration.ts'
+import { Migration, openSource, type Route } from './migration.ts'
 import { requireOwnSchemas } from './own-schemas.ts'
 import { copyRoles } from './roles.ts'
 
@@ -233,6 +233,7 @@ class Run {
     for (let isAway = false; ; await sleep(RETRY_MS)) {
       try {
         const migration = await this.#open(false)
+        if (migration.phase === 'switched') await this.#refuseStale(migration)
         if (migration.phase === 'switched' || (await migration.source.state()) !== 'open')
           throw new Error('a switch has stopped writes at the source: --switch ends it, and --undo takes it back')
         await migration.fill(true)
@@ -256,9 +257,8 @@ class Run {
     this.#keeper = await migration.takeGate()
     const state = await migration.source.state()
     if (migration.phase === 'switched') {
-      if (state !== 'open') return 'ready'
-      this.#migration = undefined
-      throw new Error(UNDONE)
+      await this.#refuseStale(migration)
+      return 'ready'
     }
     if (state === 'moved' && migration.phase !== undefined) {
       this.#migration = undefined
@@ -278,8 +278,15 @@ class Run {
     await migration.compareAtSnapshot()
     await migration.refreshViews()
     this.#hasStoppedWrites = true
-    await migration.source.prepareStop()
+    await migration.prepareStop()
     return 'ready'
+  }
+
+  async #refuseStale(migration: Migration): Promise<void> {
+    const stale = await migration.whyStale()
+    if (stale === undefined) return
+    this.#migration = undefined
+    throw new Error(stale)
   }
 
   async catchUp(): Promise<void> {

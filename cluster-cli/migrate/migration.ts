@@ -55,7 +55,9 @@ const IDLE_MS = 1000
 /** While catching up, a source that is silent for so long is asked how far it has come. */
 const HASTE_MS = 5
 
-export const UNDONE = 'the switch was undone, and the source has taken writes since: drop the target database'
+const OVERTAKEN =
+  'a switch to another target has come between, and this one may lack changes: go on with that switch, or --undo'
+const UNDONE = 'the switch was undone, and the source has taken writes since: drop the target database'
 
 /** What a commit at the target leads to. copied: the end of a migration that is not live. */
 type Milestone = Progress['phase'] | 'copied'
@@ -346,6 +348,17 @@ export class Migration {
     await this.#to.query('COMMIT')
   }
 
+  prepareStop(): Promise<void> {
+    return this.source.prepareStop(this.#progress!.name)
+  }
+
+  /** Of a target that has been switched to, for people. undefined: the source has stayed closed for it ever since. */
+  async whyStale(source: Source = this.source): Promise<string | undefined> {
+    if ((await source.state()) === 'open') return UNDONE
+    const name = await source.stoppedFor()
+    return name === undefined || name === this.#progress!.name ? undefined : OVERTAKEN
+  }
+
   /** Throws where the target is not the source's equal then. */
   async stopWrites(): Promise<void> {
     await this.source.stopWrites()
@@ -446,8 +459,8 @@ export class Migration {
 
   async #afterSwitch(): Promise<string> {
     try {
-      const isUndone = (await this.#atSource((source) => source.state())) === 'open'
-      return isUndone ? UNDONE : 'The target has everything: run --switch again, to end the switch.'
+      const stale = await this.#atSource((source) => this.whyStale(source))
+      return stale ?? 'The target has everything: run --switch again, to end the switch.'
     } catch (failure) {
       return `The source does not answer (${(failure as Error).message}): run --switch again, to end the switch.`
     }

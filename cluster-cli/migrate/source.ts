@@ -27,7 +27,9 @@ export interface Source {
   release(name?: string): Promise<void>
 
   /** Does what `stopWrites` needs and can be done while they go on. `resumeWrites` takes it back. */
-  prepareStop(): Promise<void>
+  prepareStop(name: string): Promise<void>
+  /** The name that `prepareStop` was last given. Earlier releases have noted none. */
+  stoppedFor(): Promise<string | undefined>
   /** Resolves when no client can commit a write any more. */
   stopWrites(): Promise<void>
   /** Clients are told where the database is now. */

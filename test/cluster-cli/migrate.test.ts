@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { readFrom } from '../../cluster-cli/migrate/connections.ts'
 import { migrate as migrateServer } from '../../cluster-cli/migrate/migrate.ts'
 import { LIMIT_MS, until } from '../support/cluster.ts'
+import { cut, startProxy } from '../support/proxy.ts'
 import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 
@@ -96,6 +97,31 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     const late = await migrate('courted', '--switch').ended
     await migrate('courted', '--undo').ended
     expect(late).toMatchObject({ code: 1, said: expect.stringContaining('has moved to another server') })
+  })
+
+  test('a switch that was undone is not ended while another has stopped writes', {
+    timeout: 2 * LIMIT_MS,
+  }, async () => {
+    await make('twice', 'create table t (id int primary key)')
+    const ending = new Set<unknown>()
+    const { port } = await startProxy(target.port, (text, passage) => {
+      if (text.includes("phase = 'switched'")) ending.add(passage.far)
+      if (ending.has(passage.far) && text.includes('COMMIT'))
+        passage.far
+          .unpipe()
+          .once('data', () => cut(passage))
+          .resume()
+    })
+    const switchTo = (name: string, ...args: string[]) => migrate('twice', '--switch', '-d', name, ...args).ended
+    await switchTo('stale', '-p', `${port}`)
+    await migrate('twice', '--undo').ended
+    await run(source, 'twice', 'insert into t values (1)')
+    expect((await migrate('twice', '--live', '-d', 'stale').ended).said).not.toContain('has stopped writes')
+    await switchTo('fresh', '-p', `${port}`)
+    expect(await switchTo('stale')).toEqual({ code: 1, said: expect.stringContaining('another target') })
+    expect(await switchTo('fresh')).toEqual({ code: 0, said: expect.not.stringContaining('settings of the database') })
+    expect(await switchTo('stale')).toMatchObject({ code: 1 })
+    expect(await run(target, 'fresh', 'table t')).toBe('1\n')
   })
 
   test('everything arrives once, the switch sends clients on, and can be undone', { timeout: LIMIT_MS }, async () => {
