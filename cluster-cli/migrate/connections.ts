@@ -4,10 +4,9 @@ import { tlsOf } from '../../server/foreign-link.ts'
 import { SETTINGS } from '../../server/transfer/changes/change.ts'
 import { watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { connectionOptions } from '../../sql/foreign/connection-string.ts'
-import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
+import { MOVED_TO, MOVER } from '../../sql/session/settings/cluster.ts'
 import { opened } from '../replication/replication.ts'
 
-export const APPLICATION = 'alopex-cluster migrate'
 /** A database may give its sessions a lesser role. Who is no superuser may have asked for a greater one, and keeps it. */
 const AS_SUPERUSER = `SELECT pg_catalog.set_config('role', 'none', false) FROM pg_catalog.pg_roles
   WHERE rolname OPERATOR(pg_catalog.=) session_user AND rolsuper`
@@ -46,7 +45,7 @@ export class Connections {
   #isClosed = false
 
   async open(config: pg.ClientConfig & { readonly replication?: 'database' }): Promise<pg.Client> {
-    const named = { ...config, application_name: APPLICATION, connectionTimeoutMillis: 30_000 }
+    const named = { ...config, application_name: MOVER, connectionTimeoutMillis: 30_000 }
     const client = await opened(named)
     this.#clients.add(client)
     if (this.#isClosed) this.close()

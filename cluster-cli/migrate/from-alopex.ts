@@ -11,8 +11,8 @@ import {
 } from '../../server/transfer/changes/change.ts'
 import type { Table } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
-import { MOVED_TO, MOVING } from '../../sql/session/settings/cluster.ts'
-import { APPLICATION, column } from './connections.ts'
+import { MOVED_TO, MOVER, MOVING } from '../../sql/session/settings/cluster.ts'
+import { column } from './connections.ts'
 import type { Definitions } from './definitions.ts'
 import { redefined, type Source } from './source.ts'
 
@@ -130,7 +130,7 @@ export class AlopexSource implements Source {
     await this.#alter(`SET ${MOVED_TO} = ${literal(why)}`)
     const ending = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
       WHERE datname = current_database() AND backend_type = 'client backend' AND (application_name <> $1 OR usename <> session_user)`
-    for (const end = performance.now() + ENDING_MS; (await column(this.#client, ending, [APPLICATION])).length > 0; ) {
+    for (const end = performance.now() + ENDING_MS; (await column(this.#client, ending, [MOVER])).length > 0; ) {
       if (performance.now() > end) throw new Error("the source's sessions do not end")
       await sleep(2)
     }

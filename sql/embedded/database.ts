@@ -57,7 +57,6 @@ import { watchArrivals } from '../session/scheduler.ts'
 import { makeScramVerifier } from '../session/scram-verifier.ts'
 import { settleSequences } from '../session/sequences.ts'
 import type { ConnectOptions, Database, DatabaseFigures, MaybePromise, Role, Session } from '../session/session.ts'
-import { MOVED_TO, MOVING } from '../session/settings/cluster.ts'
 import type { Configuration } from '../session/settings/configuration.ts'
 import { settingDefinition } from '../session/settings/definitions.ts'
 import { checkContext, type Layer, type Place, SessionSettings } from '../session/settings/settings.ts'
@@ -77,6 +76,7 @@ import type { VectorIndexes } from '../vector/vector-index.ts'
 import { openVectorIndexes } from '../vector/vector-indexes.ts'
 import { type Autoanalyze, startAutoanalyze } from './autoanalyze.ts'
 import { extentsOf, type TableExtent } from './extents.ts'
+import { endIfMoved, refuseMoved } from './moved.ts'
 import { followRules } from './rules.ts'
 import { tableSizes } from './table-sizes.ts'
 
@@ -382,15 +382,18 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   /**
-   * On a replica no statement ends the sessions of databases that are gone, or drops the graphs of such indexes. Those stay while a
-   * transaction's older catalog has them.
+   * On a replica no statement ends the sessions of databases that are gone or have moved, or drops the graphs of indexes that are gone.
+   * Those stay while a transaction's older catalog has them.
    */
   sweepSoon(): void {
     this.#sweeping ??= setTimeout(() => {
       this.#sweeping = undefined
       if (this.#closing) return
-      for (const backend of passesAll(this.cluster) ? [] : [...this.backends.values()])
-        if (this.catalogs.catalog(NO_DATABASE).database(backend.databaseOid) === undefined) backend.loseDatabase()
+      for (const backend of passesAll(this.cluster) ? [] : [...this.backends.values()]) {
+        const row = this.catalogs.catalog(NO_DATABASE).database(backend.databaseOid)
+        if (row === undefined) backend.loseDatabase()
+        else endIfMoved(row, backend)
+      }
       const kept = [...this.backends.values()].flatMap(({ transaction }) => transaction.kept ?? [])
       if (kept.length > 0) this.sweepSoon()
       const open = this.vectors.list()
@@ -471,7 +474,7 @@ class Node implements EmbeddedDatabase, Server {
       if (definition !== undefined) checkContext(definition, maySet(shared, role.oid, name), 'connecting')
       layers.push([definition?.name ?? name, value, { source: 'client' }])
     }
-    if (options.isSteering !== true) refuseMoved(row, options)
+    refuseMoved(row, options)
     const identity = new Set(['role', 'session_authorization'])
     const backend = this.#newBackend({ databaseOid: row.oid, authenticatedUser: role, options }, [
       ...layers.filter(([name]) => !identity.has(name)),
@@ -688,14 +691,6 @@ class Node implements EmbeddedDatabase, Server {
 const ENDING_MS = 100
 const SWEEP_MS = 1000
 const LOGIN_AGAIN_MS = 20
-
-/** Throws 57P03. A superuser gets in by setting the parameter when connecting. */
-function refuseMoved({ name, settings = [] }: DatabaseRow, { parameters }: ConnectOptions): void {
-  const address = settings.map(cut).find(([setting]) => setting === MOVED_TO)?.[1] ?? ''
-  if (address === '' || parameters.has(MOVED_TO)) return
-  const what = address === MOVING ? 'is being moved to another server' : `has moved to ${address}`
-  throw sqlError('57P03', `database "${name}" ${what}`, { severity: 'FATAL' })
-}
 
 const roleOf = (row: RoleRow): Role => ({
   oid: row.oid,

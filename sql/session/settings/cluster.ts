@@ -15,6 +15,8 @@ export const SESSION_TOKEN = 'alopex.session_token'
 export const MOVED_TO = 'alopex.moved_to'
 /** It lets nobody in, and its new server does not have everything yet. */
 export const MOVING = 'moving'
+/** The application_name of the command that moves it. */
+export const MOVER = 'alopex-cluster migrate'
 
 /** Off in a restored copy, whose sagas and subscriptions are still its original's. */
 export const RESUME_WORK = 'alopex.resume_work'
