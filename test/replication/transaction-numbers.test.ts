@@ -13,8 +13,9 @@ test('a replica makes up no numbers', { timeout: LIMIT_MS }, async () => {
   await writer.query('begin')
   const { id } = (await writer.query('select txid_current() as id')).rows[0]
   expect(await ask(replica, 'select hidden()')).toEqual([[id]])
+  expect(await ask(replica, `select age('${id}'::xid), age(datfrozenxid) from pg_database limit 1`)).toEqual([[1, 0]])
   for (const stay of ['begin isolation level repeatable read read only', 'set alopex.pass_writes = off'])
-    for (const call of [OLDEST, 'txid_current()']) {
+    for (const call of [OLDEST, 'txid_current()', `age('${id}'::xid)`]) {
       for (const text of ['rollback', stay, 'select 1']) await reader.query(text)
       await expect(reader.query(`select ${call}`)).rejects.toMatchObject({ code: '25006' })
     }

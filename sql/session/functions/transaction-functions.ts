@@ -68,6 +68,13 @@ const FIRST_NORMAL = 3
 const FROZEN = 3
 const AGE_MAX = 2_147_483_647
 
+function ageOf(session: Backend, id: number): number {
+  if (id < FIRST_NORMAL) return AGE_MAX
+  if (id === FROZEN) return 0
+  refuseOnReplica(session, 'age')
+  return ((assignedId(session) ?? session.server.kv.lastTxnId + 1) - id) | 0
+}
+
 function outcome(session: Backend, id: Int64): Value {
   const { kv } = session.server
   if (id > kv.lastTxnId) throw sqlError('22023', `transaction ID ${id} is in the future`)
@@ -99,13 +106,7 @@ export const TRANSACTION_FUNCTIONS: FunctionTable = {
   pg_current_xact_id_if_assigned: ofSession(assignedId),
   pg_current_snapshot: ofSession(currentSnapshot),
   pg_xact_status: ofSession(outcome),
-  xid_age: ofSession((session, id: number) =>
-    id < FIRST_NORMAL
-      ? AGE_MAX
-      : id === FROZEN
-        ? 0
-        : ((assignedId(session) ?? session.server.kv.lastTxnId + 1) - id) | 0,
-  ),
+  xid_age: ofSession(ageOf),
   // There are no multixacts: the next one is the first.
   mxid_age: ofSession((_, id: number) => (id === 0 ? AGE_MAX : (1 - id) | 0)),
 }
