@@ -288,7 +288,7 @@ export function compileCursorLoop(
   const number = c.loops++
   const { query, scroll } = cursor.declaration
   const ending = endingOf(c, loop)
-  const mayBeNamed = CURSOR_USES.test(c.source)
+  const mayBeNamed = CURSOR_USES.test(c.source) || isHandedOn(c.source, variable)
   const ready = c.query(query, cursor.scope)
   const source = sourceOf(c, cursor.scope, query)
   c.emit((next) => (frame) => {
@@ -301,6 +301,11 @@ export function compileCursorLoop(
 
 /** Where the body could name the cursor, it has to be one: WHERE CURRENT OF, FETCH. */
 const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b/i
+/** What may be the arguments of calls: a function could fetch from a cursor among them. */
+const ARGUMENTS = /(?:[(,]|=>|:=)\s*"?([\p{L}\p{N}_$]+)"?\s*(?=[,)])/gu
+
+const isHandedOn = (source: string, { name }: Variable): boolean =>
+  [...source.matchAll(ARGUMENTS)].some(([, word]) => word === name || word!.toLowerCase() === name)
 
 function* openPortal(
   frame: Frame,

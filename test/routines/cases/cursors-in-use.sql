@@ -35,3 +35,7 @@ rollback to s;
 commit;
 fetch h;
 select count(*) from commands;
+-- A function may fetch from the cursor of its caller's loop.
+create function next_of(source refcursor) returns int language plpgsql as $$ declare n int; begin fetch source into n; return n; end $$;
+do $$ declare c cursor for select generate_series(1, 5) as n; begin for r in c loop raise notice '% %', r.n, next_of(C); end loop; end $$;
+do $$ declare "Odd" cursor for select generate_series(1, 4) as n; begin for r in "Odd" loop raise notice '% %', r.n, next_of(source => "Odd"); end loop; end $$;
