@@ -61,6 +61,24 @@ test('LIKE copies what reads whole rows to a table of the same columns', async (
   expect(await db.ask('INSERT INTO c VALUES (1, NULL)')).toContain('23514')
 })
 
+test.each([
+  ['(t).b > 0', '(b > 0)'],
+  ["(to_jsonb(t) ->> 'b')::int > 0", "(((to_jsonb(c.*) ->> 'b'::text))::integer > 0)"],
+  ['is_good(t)', 'is_good(ROW(b)::t)'],
+])('the copy of CHECK (%s) does not change with its source', async (check, printed) => {
+  await db.ask(`CREATE TABLE t (gone text, a int, b int); ALTER TABLE t DROP gone;
+    CREATE FUNCTION is_good(t) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT $1.b > 0';
+    CREATE FUNCTION b_of(t) RETURNS int IMMUTABLE LANGUAGE sql AS 'SELECT $1.b';
+    ALTER TABLE t ADD CHECK (${check}); CREATE UNIQUE INDEX ON t (b_of(t));
+    CREATE TABLE c (LIKE t INCLUDING ALL); INSERT INTO c VALUES (5, 5); ALTER TABLE t DROP a`)
+  expect(await db.ask('INSERT INTO c VALUES (1, -1)')).toContain('23514')
+  expect(await db.ask('INSERT INTO c VALUES (-1, 1)')).toBe('INSERT 0 1')
+  expect(await db.ask('INSERT INTO c VALUES (2, 5)')).toContain('23505')
+  expect(await db.ask("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'c'::regclass")).toBe(
+    `CHECK (${printed})\nSELECT 1`,
+  )
+})
+
 test('a superuser alters predefined roles, and gives pg_database_owner members', async () => {
   const answer =
     await db.ask(`BEGIN; CREATE ROLE r; GRANT pg_database_owner TO r; GRANT pg_monitor TO pg_database_owner;

@@ -1,6 +1,7 @@
 /** An index made again on another table: for LIKE … INCLUDING INDEXES, and for what a partitioned table's partitions have. */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
+import type { Expression } from '../../plan/expression.ts'
 import { sqlError } from '../../types/error.ts'
 import { current, type Ddl } from '../context.ts'
 import { chooseRelationName, indexColumnNames, nameAddition } from '../names.ts'
@@ -15,6 +16,7 @@ export function copyIndex(
   wanted: Oid,
   tableOid: Oid,
   columns: readonly number[],
+  adapted = (e: Expression): Expression => e,
 ): RelationRow {
   const old = ddl.editor.relation(wanted)!
   const index = old.index!
@@ -28,7 +30,7 @@ export function copyIndex(
     ...key,
     name: key.expression === undefined ? table.columns[columns[key.column]! - 1]!.name : old.columns[i]!.name,
     column: key.column === 0 ? 0 : columns[key.column]!,
-    ...(key.expression === undefined ? {} : { expression: inChild(key.expression, columns) }),
+    ...(key.expression === undefined ? {} : { expression: inChild(adapted(key.expression), columns) }),
   }))
   const addition = nameAddition(
     indexColumnNames([...keys.map((key) => key.name), ...include.map((number) => table.columns[number - 1]!.name)]),
@@ -54,7 +56,7 @@ export function copyIndex(
     unique: index.unique,
     nullsNotDistinct: index.nullsNotDistinct,
     primary: index.primary,
-    predicate: index.predicate && inChild(index.predicate, columns),
+    predicate: index.predicate && inChild(adapted(index.predicate), columns),
     clustered: index.primary && index.immediate,
     immediate: index.immediate,
     options: old.options,
