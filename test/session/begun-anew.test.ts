@@ -61,3 +61,19 @@ test.each([
     expect(rows, statement).toEqual([{ content, place }])
   }
 })
+
+test.each([
+  ["length(lo_put(5555, length(lo_get(5555)), 'Z')::text)", ['abcdefZ']],
+  ["lo_from_bytea(0, 'new')::int", ['abcdef', 'new']],
+  ['lo_create(7777)::int', ['abcdef', '']],
+  ['lo_unlink(5555)', []],
+])('%s writes once', async (value, contents) => {
+  const client = await inTransaction('ALTER FUNCTION waits STABLE; SAVEPOINT s')
+  for (const statement of [...inserts(value), ...selects(value)]) {
+    await client.query(`ROLLBACK TO s; ${statement}`)
+    const { rows } = await client.query(
+      "SELECT encode(lo_get(oid), 'escape') AS content FROM pg_largeobject_metadata ORDER BY oid",
+    )
+    expect(rows, statement).toEqual(contents.map((content) => ({ content })))
+  }
+})

@@ -126,8 +126,14 @@ function lockObject(session: Backend, object: number): LargeObject {
   return requireObject(session, object, true)
 }
 
+/** A statement that begins anew takes back what it has written from here on. */
+function beginWriting(session: Backend, name: string): void {
+  session.requireWritable(name)
+  session.runner.beforeWrite(session.transaction.statementMark())
+}
+
 function create(session: Backend, wanted: number): number {
-  session.requireWritable('lo_create()')
+  beginWriting(session, 'lo_create()')
   const txn = session.transaction.ensure()
   const isTaken = (object: number): boolean => {
     session.suspend(() => txn.lock(objectKey(session.databaseOid, object), 'update', 'wait'), 'Lock')
@@ -202,8 +208,7 @@ function openedToWrite(session: Backend, number: number): Opened {
   const opened = openedBy(session).get(number)
   if ((opened.mode & WRITE) === 0)
     throw sqlError('55000', `large object descriptor ${number} was not opened for writing`)
-  session.requireWritable('lowrite()')
-  session.runner.beforeWrite(session.transaction.statementMark())
+  beginWriting(session, 'lowrite()')
   return opened
 }
 
@@ -253,7 +258,7 @@ function cut(session: Backend, number: number, length: Int64): number {
 }
 
 function unlink(session: Backend, object: number): number {
-  session.requireWritable('lo_unlink()')
+  beginWriting(session, 'lo_unlink()')
   const { owner } = requireObject(session, object)
   const isOwn = session.isSuperuser || memberships(session.catalog, session.userOid, true).has(owner)
   if (!isOwn && session.settings.get('lo_compat_privileges') !== 'on')
@@ -335,7 +340,7 @@ export const LARGE_OBJECT_FUNCTIONS: FunctionTable = {
     get(session, object, offset, length),
   ),
   be_lo_put: ofSession((session, object: number, offset: Int64, bytes: Uint8Array) => {
-    session.requireWritable('lo_put()')
+    beginWriting(session, 'lo_put()')
     requireRight(session, object, requireObject(session, object), 'w')
     lockObject(session, object)
     put(session, object, Number(offset), bytes)
