@@ -272,7 +272,7 @@ class Run {
       this.#migration = undefined
       return isElsewhere ? 'elsewhere' : 'arrived'
     }
-    this.#hasStoppedWrites = state === 'stopped'
+    this.#hasStoppedWrites = state === 'stopped' && !(await migration.isStoppedForAnother())
     await migration.fill(true)
     await migration.catchUp()
     await migration.compareAtSnapshot()

@@ -352,6 +352,12 @@ export class Migration {
     return this.source.prepareStop(this.#progress!.name)
   }
 
+  /** Of a source that is stopped: another target may be complete, and would be outdated by the next write. */
+  async isStoppedForAnother(): Promise<boolean> {
+    const name = await this.source.stoppedFor()
+    return name !== undefined && name !== this.#progress?.name
+  }
+
   /** Of a target that has been switched to, for people. undefined: the source has stayed closed for it ever since. */
   async whyStale(source: Source = this.source): Promise<string | undefined> {
     if ((await source.state()) === 'open') return UNDONE

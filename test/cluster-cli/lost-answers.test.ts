@@ -66,6 +66,8 @@ test('a switch without an answer keeps the source closed, and goes on', PATIENT,
   await make('shop')
   const port = await losingCommitAfter("phase = 'switched'")
   await expect(move('switch', 'shop', 'new_shop', port)).rejects.toThrow('the source still refuses writes')
+  await make('occupied')
+  await expect(move('switch', 'shop', 'occupied')).rejects.toThrow('not empty')
   await expect(run('shop', 'insert into t values (2)')).rejects.toThrow('is being moved')
   await move('switch', 'shop', 'new_shop')
   await move('switch', 'shop', 'new_shop')
