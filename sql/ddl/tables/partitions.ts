@@ -4,7 +4,7 @@
  */
 import type { ColumnDef, PartitionBoundSpec } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { ConstraintRow, IndexRow, RelationRow, TriggerRow } from '../../catalog/catalog.ts'
+import type { ConstraintRow, RelationRow, TriggerRow } from '../../catalog/catalog.ts'
 import { columnsIn, isReferencedPart, partitionsBelow, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
@@ -75,12 +75,19 @@ export async function shareIndex(ddl: Ddl, parentIndex: Oid, tableOid: Oid, fres
   // A unique constraint stands in for the primary key only where the partition has another primary key.
   const standIn = table.constraints.some(({ type }) => type === 'p') ? alike[0] : undefined
   const own = whole.index!.primary ? (alike.find((each) => each.index!.primary) ?? standIn) : alike[0]
+  // Before there is an index without entries, in which a query would find no row.
+  if (whole.index!.primary)
+    await requirePresent(
+      ddl,
+      tableOid,
+      keyColumns(whole).map((number) => columns[number]!),
+      fresh,
+    )
   const part = own ?? copyIndex(ddl, parent, parentIndex, tableOid, columns)
   attachIndex(ddl, part.oid, parentIndex)
-  if (whole.index!.primary) await requirePresent(ddl, tableOid, part.index!.keys, fresh)
   if (whole.index!.primary && !part.index!.primary)
-    for (const { index } of partitionsBelow(ddl.editor, part))
-      await requirePresent(ddl, index!.table, index!.keys, fresh)
+    for (const below of partitionsBelow(ddl.editor, part))
+      await requirePresent(ddl, below.index!.table, keyColumns(below), fresh)
   if (own === undefined && !fresh) {
     requireNotWritten(ddl, tableOid, 'CREATE INDEX', table)
     if (part.index!.clustered) await reorderTable(ddl, table, current(ddl, tableOid))
@@ -90,9 +97,11 @@ export async function shareIndex(ddl: Ddl, parentIndex: Oid, tableOid: Oid, fres
     for (const child of ddl.editor.children(tableOid)) await shareIndex(ddl, part.oid, child.oid, fresh)
 }
 
+const keyColumns = ({ index }: RelationRow): number[] => index!.keys.map(({ column }) => column)
+
 /** The columns of a primary key hold no NULLs. */
-async function requirePresent(ddl: Ddl, table: Oid, keys: IndexRow['keys'], fresh: boolean): Promise<void> {
-  for (const { column: number } of keys) {
+async function requirePresent(ddl: Ddl, table: Oid, columns: readonly number[], fresh: boolean): Promise<void> {
+  for (const number of columns) {
     const row = current(ddl, table)
     const column = row.columns[number - 1]!
     if (column.notNull) continue
