@@ -42,7 +42,7 @@ import { refuseReserved, requireDatabase } from './privileges/roles.ts'
 import { moveOperator, ownOperator } from './routines/operators.ts'
 import { isRoutineKind, requireCallable } from './routines/routine-names.ts'
 import { changeStatistics, ownStatistics } from './statistics.ts'
-import { inheritedFromOutside, lockFamily } from './tables/alter-family.ts'
+import { inheritedFromOutside, lockToRename } from './tables/alter-family.ts'
 import { constraintNamed, requireFree } from './tables/constraint-rows.ts'
 import { renamePolicy } from './tables/policies.ts'
 import { requireSyncKept } from './tables/sync.ts'
@@ -405,7 +405,7 @@ async function rename(ddl: Ddl, node: RenameStmt): Promise<void> {
       if (constraint.type === 'c' && constraint.inheritance !== undefined && row.parents !== undefined)
         throw sqlError('42P16', `cannot rename inherited constraint "${constraint.name}"`)
       for (const each of constraint.type === 'c' && constraint.noInherit !== true
-        ? await lockFamily(ddl, row, requireRelationOwner)
+        ? await lockToRename(ddl, row)
         : [row.oid]) {
         const table = current(ddl, each)
         requireFree(table, name)
@@ -566,7 +566,7 @@ async function renameRelation(ddl: Ddl, row: RelationRow, name: string): Promise
 
 /** In the table and in those that inherit from it. */
 async function renameColumns(ddl: Ddl, row: RelationRow, from: string, to: string): Promise<void> {
-  const family = await lockFamily(ddl, row, requireRelationOwner)
+  const family = await lockToRename(ddl, row)
   if (inheritedFromOutside(ddl, row, from) !== undefined)
     throw sqlError('42P16', `cannot rename inherited column "${from}"`)
   const synced = await noteUnseen(ddl, family)

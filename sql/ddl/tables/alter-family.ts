@@ -4,6 +4,7 @@
  */
 
 import type { AlterTableCmd, Constraint } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../../storage/kv/kv.ts'
 import { typeName } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, Inheritance, RelationRow } from '../../catalog/catalog.ts'
@@ -60,24 +61,43 @@ export async function childrenOf(
   mode: TableLockMode = 'access-exclusive',
   allowed: Allowed = requireAlterable,
 ): Promise<readonly RelationRow[]> {
-  for (const child of ddl.editor.children(table.oid)) await lockRelation(ddl, child.oid, mode)
-  const children = ddl.editor.children(table.oid)
-  for (const child of children) {
-    allowed(ddl, child)
-    requireNotInUse(ddl, child, 'ALTER TABLE')
-  }
+  const children = await lockChildren(ddl, table.oid, mode, allowed)
+  for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
+  return children
+}
+
+async function lockChildren(
+  ddl: Ddl,
+  table: Oid,
+  mode: TableLockMode,
+  allowed: Allowed,
+): Promise<readonly RelationRow[]> {
+  for (const child of ddl.editor.children(table)) await lockRelation(ddl, child.oid, mode)
+  const children = ddl.editor.children(table)
+  for (const child of children) allowed(ddl, child)
   return children
 }
 
 /** The table and all below it, each once. */
 export async function lockFamily(
   ddl: Ddl,
+  table: RelationRow,
+  allowed: Allowed = requireAlterable,
+): Promise<ReadonlySet<Oid>> {
+  const family = await lockToRename(ddl, table, allowed)
+  for (const each of family) if (each !== table.oid) requireNotInUse(ddl, current(ddl, each), 'ALTER TABLE')
+  return family
+}
+
+/** The same for new names, which disturb neither a cursor nor a pending check. */
+export async function lockToRename(
+  ddl: Ddl,
   { oid }: RelationRow,
-  allowed?: Allowed,
-): Promise<ReadonlySet<RelationRow['oid']>> {
+  allowed: Allowed = requireRelationOwner,
+): Promise<ReadonlySet<Oid>> {
   const family = new Set([oid])
   for (const each of family)
-    for (const child of await childrenOf(ddl, current(ddl, each), 'access-exclusive', allowed)) family.add(child.oid)
+    for (const child of await lockChildren(ddl, each, 'access-exclusive', allowed)) family.add(child.oid)
   return family
 }
 

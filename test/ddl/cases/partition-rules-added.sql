@@ -1,0 +1,32 @@
+-- A new key is checked against the rows, not against its own index, which has no entries yet.
+set enable_seqscan = off;
+create table w (id int, b int) partition by range (id);
+create table w1 (b int, id int);
+alter table w attach partition w1 default;
+insert into w values (1, null);
+alter table w add primary key (b, id) deferrable;
+alter table w add primary key (b, id);
+update w set b = -1;
+alter table w add unique (b, id), add check (b > 0);
+alter table w add primary key (b, id) deferrable;
+select attname, attnotnull from pg_attribute where attrelid = 'w1'::regclass and attnum > 0 order by 1;
+reset enable_seqscan;
+-- New names need not wait for deferred checks.
+create table u (id int primary key);
+create table v (id int constraint positive check (id > 0), r int references u deferrable initially deferred) partition by range (id);
+create table v1 partition of v default;
+begin;
+insert into v values (1, 1);
+alter table v rename r to parent;
+alter table v rename constraint positive to above_zero;
+commit;
+begin;
+insert into v values (1, 1);
+alter table v rename r to parent;
+insert into u values (1);
+commit;
+begin;
+insert into v values (2, 1);
+alter table v add more int;
+rollback;
+table v;
