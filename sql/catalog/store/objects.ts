@@ -102,6 +102,8 @@ export interface Change {
   readonly oid: Oid
   /** The descriptor was there before, and still is. */
   readonly isReplacement: boolean
+  /** The oids and names that may be answered otherwise since: its own, and those of its parents and of the tables that it refers to. */
+  readonly keys: readonly (Oid | string)[]
 }
 const CHANGES_KEPT = 64
 
@@ -218,7 +220,8 @@ export class Objects {
     const { byOid, byName } = this.#kinds[kind]
     const old = byOid.get(oid) as RowOf[K] | undefined
     const isReplacement = old !== undefined && row !== undefined
-    if (this.#changes.push({ kind, oid, isReplacement }) > CHANGES_KEPT) this.#changes.shift()
+    const keys = [oid, ...keysOf(kind, old), ...keysOf(kind, row)]
+    if (this.#changes.push({ kind, oid, isReplacement, keys }) > CHANGES_KEPT) this.#changes.shift()
     if (old !== undefined) {
       const name = NAME[kind](old)
       const rest = (byName.get(name) ?? NOTHING).filter((other) => other !== old)
@@ -267,6 +270,13 @@ export class Objects {
       else this.#references.set(target, rest)
     }
   }
+}
+
+function keysOf<K extends DescriptorKind>(kind: K, row: RowOf[K] | undefined): readonly (Oid | string)[] {
+  if (row === undefined) return NOTHING
+  if (kind !== 'relation') return [NAME[kind](row)]
+  const { parents = NOTHING, constraints } = row as RelationRow
+  return [NAME[kind](row), ...parents, ...constraints.flatMap(({ foreignKey }) => foreignKey?.table ?? NOTHING)]
 }
 
 const emptyMaps = (): KindMaps => ({ byOid: new LayeredMap(), byName: new LayeredMap() })

@@ -17,8 +17,8 @@ const ALWAYS: readonly DescriptorKind[] = ['extension', 'cast', 'search-configur
 export class Premises {
   readonly #questions: Asked[] = []
   readonly #answers: unknown[] = []
-  /** The descriptors that were asked for by oid, and the places of the other questions. */
-  readonly #oids = new Set<Oid>()
+  /** The oids and names that were asked about, and the places of the questions about a whole kind. */
+  readonly #keys = new Set<Oid | string>()
   readonly #others: number[] = []
   #heldAfter: Change | undefined
 
@@ -40,8 +40,9 @@ export class Premises {
       // The list grows on the way.
       for (const asked of this.#questions) {
         const answer = lookUp(objects, asked)
-        if (asked[0] === 'get') this.#oids.add(asked[2])
-        else this.#others.push(this.#answers.length)
+        const key = asked[2] ?? (typeof asked[1] === 'number' ? asked[1] : undefined)
+        if (key === undefined) this.#others.push(this.#answers.length)
+        else this.#keys.add(key)
         this.#answers.push(answer)
         if (answer !== undefined) askForParts(objects, asked, Array.isArray(answer) ? answer : [answer])
       }
@@ -58,7 +59,7 @@ export class Premises {
     const isAnswered = (at: number): boolean =>
       isSame(this.#questions[at]!, this.#answers[at], lookUp(objects, this.#questions[at]!))
     const holds =
-      changes === undefined || changes.some(({ oid }) => this.#oids.has(oid))
+      changes === undefined || changes.some(({ keys }) => keys.some((key) => this.#keys.has(key)))
         ? this.#questions.every((_, at) => isAnswered(at))
         : this.#others.every((at) => !mayConcern(changes, this.#questions[at]!) || isAnswered(at))
     if (holds) this.#heldAfter = objects.lastChange
