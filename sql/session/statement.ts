@@ -272,6 +272,9 @@ export function toLast(host: StatementHost, make: () => PreparedQuery): Prepared
   return made
 }
 
+/** The same for all that `carriedOver` makes of one plan: a key for what follows from the plan alone. */
+export const lineageOf = (prepared: PreparedQuery): object => grounds.get(prepared) ?? prepared
+
 export const tablesWeighed = ({ planned, point }: PreparedQuery): readonly Oid[] =>
   point === undefined ? planned.reads : []
 

@@ -28,6 +28,7 @@ import { type Grounded, grounded } from '../grounds.ts'
 import {
   bindContext,
   hasVectorIndex,
+  lineageOf,
   type PreparedQuery,
   prepareQuery,
   type StatementHost,
@@ -58,7 +59,7 @@ interface Verdict {
 
 const triedAt = new WeakMap<Lifted, number>()
 const quietContexts = new WeakMap<SessionContext, SessionContext>()
-const verdicts = new WeakMap<PreparedQuery, Verdict>()
+const verdicts = new WeakMap<object, Verdict>()
 /** Tables may grow much before they are analyzed, as within one transaction: a plan holds until one has changed by this factor. */
 const GROWTH = { factor: 3, rowsMin: 300, measuredEveryMs: 20 }
 /** The run computes it all again. Where that takes longer than planning, as `crypt` does, the next texts are planned. */
@@ -129,7 +130,7 @@ export function needsNoTrial(host: StatementHost, lifted: Lifted, prepared: Prep
 function passes(host: StatementHost, lifted: Lifted): boolean {
   const { catalog } = host
   let refused = withInterludes(() => changingMeaningNow(host, lifted))
-  if (refused.length === 0) refused = neededAsConstants(catalog, lifted, prepareQuery(host, lifted.statement, true))
+  if (refused.length === 0) refused = neededAsConstantsNow(host, lifted)
   if (refused.length === 0) triedAt.set(lifted, catalog.version)
   else lifted.pin(refused, catalog.version)
   return refused.length === 0
@@ -175,6 +176,16 @@ function isValueType(catalog: Catalog, type: Oid): boolean {
   const row = catalog.typeRow(type)
   if (row?.isArray === true) return isValueType(catalog, row.element)
   return row !== undefined && !['p', 'd', 'c'].includes(row.kind) && !row.name.startsWith('reg')
+}
+
+const constants = new WeakMap<object, Grounded<readonly LiftedSpot[]>>()
+function neededAsConstantsNow(host: StatementHost, lifted: Lifted): readonly LiftedSpot[] {
+  const prepared = prepareQuery(host, lifted.statement, true)
+  const find = () => neededAsConstants(host.catalog, lifted, prepared)
+  if (!triedAt.has(lifted)) return find()
+  let known = constants.get(lineageOf(prepared))
+  if (known?.holds(host) !== true) constants.set(lineageOf(prepared), (known = grounded(host, find)))
+  return known.made
 }
 
 function neededAsConstants(catalog: Catalog, { spots, isSearch }: Lifted, prepared: PreparedQuery) {
@@ -249,7 +260,7 @@ function testedByIndexes(catalog: Catalog, tables: readonly Oid[]): Set<string> 
 }
 
 function verdictOn(host: StatementHost, lifted: Lifted, prepared: PreparedQuery): Verdict {
-  let verdict = verdicts.get(prepared)
+  let verdict = verdicts.get(lineageOf(prepared))
   if (verdict !== undefined) return verdict
   const { catalog } = host
   const { planned } = prepared
@@ -264,7 +275,7 @@ function verdictOn(host: StatementHost, lifted: Lifted, prepared: PreparedQuery)
     .filter((part) => some(part, ({ kind }) => kind === 'param'))
   const suits = isQuick && prepared.failure === undefined
   verdict = { suits, pause: 0, given, rows: rowsRead(host, prepared), measuredAt: performance.now() }
-  verdicts.set(prepared, verdict)
+  verdicts.set(lineageOf(prepared), verdict)
   return verdict
 }
 
