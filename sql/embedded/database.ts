@@ -467,6 +467,8 @@ class Node implements EmbeddedDatabase, Server {
       add('user', role.settings?.['0'])
       add('database user', role.settings?.[row.oid])
     } else layers.push(...options.defaults)
+    // What sync does not note would reach no other node, and be gone when they have one history again.
+    if (this.steering?.consistency === 'ap') layers.push(['alopex.replica_syncs', 'on', OVERRIDE])
     if (row.locale?.provider === 'c')
       for (const name of ['lc_collate', 'lc_ctype']) layers.push([name, row.locale.name, OVERRIDE])
     for (const [name, value] of options.parameters) {

@@ -66,7 +66,13 @@ test("a peer's copies count as before, behind the rows of all peers", { timeout:
   )
   await command(a, 'consistency', 'ap')
   await untilAnswer(b, "select alopex_consistency(), nextval('bare') > 0", [['ap', true]])
-  await ask(b, 'insert into t select from generate_series(1, 3)')
+  await ask(b, 'insert into t select from generate_series(1, 2)')
+  // So also where no other trigger is at work.
+  await sql(
+    b,
+    'set session_replication_role = replica; set alopex.replica_replays = on; insert into t default values',
+    { database: 'postgres' },
+  )
   await untilAnswer(a, 'select max(id), min(n) from t', [[7, -31]])
   const path = (name: string) => join(dirname(a.folder), name)
 
