@@ -1,4 +1,4 @@
-/** What PostgreSQL refuses and functions may do here, so that no answer of its can be recorded (docs/sql-support.md). */
+/** What PostgreSQL refuses and functions may do here, so that no answer of its can be recorded (docs/differences.md). */
 import { expect, onTestFinished, test } from 'vitest'
 import { openMemory, runScript } from '../ddl/run.ts'
 
