@@ -49,8 +49,13 @@ export async function alterTypes(ddl: Ddl, family: Iterable<Oid>, commands: read
   const oids = [...family]
   // First, so that USING draws from the sequence that stays.
   for (const oid of oids) for (const command of commands) await retypeIdentity(ddl, current(ddl, oid), command)
+  const before = oids.map((oid) => current(ddl, oid))
+  const readers = await lockFieldReaders(ddl, before, commands)
   const since = ddl.editor.mark()
   for (const oid of oids) converted.set(oid, await alterTypesIn(ddl, current(ddl, oid), commands, since))
+  // A check's function may read the whole family.
+  for (const table of before) await validateColumns(ddl, table, current(ddl, table.oid), converted.get(table.oid)!)
+  for (const [oid, parts] of readers) await followFields(ddl, current(ddl, oid), parts)
   const isConverted = (table: Oid, columns: readonly number[]): boolean =>
     columns.some((number) => converted.get(table)?.includes(number) === true)
   const holders = [...converted.keys()].flatMap((oid) => [
@@ -113,8 +118,49 @@ async function alterTypesIn(
   const stale = indexes.filter((each) => isStale(ddl, each, changed)).map(({ oid }) => oid)
   if (rewritten.length > 0) await convertRows(ddl, table, rewritten, since)
   else await refillIndexes(ddl, table.oid, stale)
-  await validateColumns(ddl, unchanged, current(ddl, table.oid), changed)
   return changed
+}
+
+/** Other tables that read these columns as fields, as in `(f(a)).x`, each with its checks, indexes and statistics that do. */
+async function lockFieldReaders(
+  ddl: Ddl,
+  family: readonly RelationRow[],
+  commands: readonly AlterTableCmd[],
+): Promise<Map<Oid, Set<Oid>>> {
+  const { dependents, holders } = dependencyGraph(ddl)
+  const readers = new Map<Oid, Set<Oid>>()
+  for (const table of family)
+    for (const { from, to } of dependents.get(`${CLASS.relation} ${table.oid}`) ?? []) {
+      const column = table.columns[to.sub - 1]
+      if (!commands.some(({ name }) => name === column?.name)) continue
+      const relation = from.classOid === CLASS.relation ? ddl.editor.relation(from.object) : undefined
+      if (relation?.partitioning !== undefined && relation.oid !== table.oid)
+        throw sqlError('0A000', 'cannot alter type of a column used by a partition key', {
+          detail: `${describe(ddl, from.classOid, from.object)} depends on column "${column!.name}"`,
+        })
+      const holder = relation?.index?.table ?? holders.get(from.object)
+      if (holder === undefined || FIXED_USES.has(from.classOid) || family.some(({ oid }) => oid === holder)) continue
+      readers.set(holder, (readers.get(holder) ?? new Set<Oid>()).add(from.object))
+    }
+  for (const oid of readers.keys()) await lockRelation(ddl, oid, 'access-exclusive')
+  return readers
+}
+
+async function followFields(ddl: Ddl, table: RelationRow, parts: ReadonlySet<Oid>): Promise<void> {
+  const checks = table.constraints.filter(({ oid, check }) => parts.has(oid) && check !== undefined)
+  const constraints = table.constraints.map((each) =>
+    checks.includes(each) ? { ...each, check: rebound(ddl, table, table, each.check!, 'CHECK') } : each,
+  )
+  const statisticsObjects = table.statisticsObjects?.map((each) =>
+    parts.has(each.oid) ? { ...each, expressions: each.expressions.map((e) => rebound(ddl, table, table, e)) } : each,
+  )
+  const after = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
+  const indexes = table.indexes.filter((oid) => parts.has(oid))
+  for (const oid of indexes) retypeIndex(ddl, table, after, oid, () => true)
+  await refillIndexes(ddl, table.oid, indexes)
+  for (const each of constraints)
+    if (parts.has(each.oid) && each.check !== undefined && each.validated)
+      await validateCheck(ddl, current(ddl, table.oid), each)
 }
 
 const TEXTS: readonly Oid[] = [OID.text, OID.varchar]
@@ -361,9 +407,9 @@ function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void
     }
     if (from.classOid === CLASS.attrdef) {
       const at = graph.defaults.get(from.object)
-      if (at === undefined || at.sub === column.number) continue
+      if (at === undefined || (at.object === table.oid && at.sub === column.number)) continue
       throw sqlError('0A000', 'cannot alter type of a column used by a generated column', {
-        detail: `Column "${column.name}" is used by generated column "${table.columns[at.sub - 1]!.name}".`,
+        detail: `Column "${column.name}" is used by generated column "${current(ddl, at.object).columns[at.sub - 1]!.name}".`,
       })
     }
   }
