@@ -1,7 +1,6 @@
 /** ALTER TABLE … ADD COLUMN and DROP COLUMN, in a table and those below it. */
 
 import type { AlterTableCmd, Constraint } from '@pgsql/types'
-import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { columnsIn } from '../../catalog/partitions/partitions.ts'
 import { domainDefault, hasDomainRules } from '../../catalog/types/domains.ts'
@@ -58,19 +57,27 @@ export async function addColumn(ddl: Ddl, table: RelationRow, command: AlterTabl
     throw sqlError('42701', `column name "${def.colname}" conflicts with a system column name`)
   if (table.columns.length >= 1600) throw sqlError('54011', 'tables can have at most 1600 columns')
   const draft = draftColumn(ddl, table.name, def, table.columns.length + 1, table.rowType)
-  await putColumn(ddl, table, draft)
+  const added = await putColumn(ddl, table, draft)
   if (table.kind === 'c') return []
-  await addBelow(ddl, table.oid, draft.row.name)
+  // Rows get their values once all tables have the column: a default's function may read the whole family.
+  for (const each of [added, ...(await addBelow(ddl, added))]) await fillColumn(ddl, each)
   return draft.constraints.map((node) => ({ node, column: draft.row.name }))
 }
 
+interface Added {
+  /** As it was before. */
+  readonly table: RelationRow
+  /** As it will be. In the catalog it takes NULLs until the rows have been looked at. */
+  readonly column: ColumnRow
+}
+
 /** Those that inherit from the table get the column too, with its default. */
-async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
+async function addBelow(ddl: Ddl, { table: { oid: parentOid }, column }: Added): Promise<Added[]> {
+  const all: Added[] = []
   for (const child of await childrenOf(ddl, current(ddl, parentOid))) {
     const parent = current(ddl, parentOid)
-    const column = findColumn(parent, name)!
     const table = current(ddl, child.oid)
-    const own = findColumn(table, name)
+    const own = findColumn(table, column.name)
     if (own !== undefined) {
       update(ddl, mergeColumn(ddl, table, own, column))
       continue
@@ -78,7 +85,7 @@ async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
     const { missing: _, default: value, identity: __, acl: ___, ...rest } = column
     const number = table.columns.length + 1
     const columns = columnsIn(parent, { ...table, columns: [...table.columns, { ...rest, number }] })
-    await putColumn(ddl, table, {
+    const added = await putColumn(ddl, table, {
       row: { ...rest, number, inheritance: { count: 1, local: false } },
       default: undefined,
       bound: column.identity === undefined ? value && inChild(value, columns) : undefined,
@@ -87,20 +94,27 @@ async function addBelow(ddl: Ddl, parentOid: Oid, name: string): Promise<void> {
       serial: false,
       constraints: [],
     })
-    await addBelow(ddl, child.oid, name)
+    all.push(added, ...(await addBelow(ddl, added)))
   }
+  return all
 }
 
-/** The column with its value in the rows that are there. */
-async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<void> {
+async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<Added> {
   await beforeRespelling(ddl, [table.rowType])
   const mark = ddl.editor.mark()
-  let row = update(ddl, { ...table, columns: [...table.columns, { ...draft.row, notNull: false }] })
+  const row = update(ddl, { ...table, columns: [...table.columns, { ...draft.row, notNull: false }] })
   await followRowShapes(ddl, mark)
   await noteRespelled(ddl, [table.rowType])
   const column = await finishColumn(ddl, row, draft)
-  row = update(ddl, withColumn(current(ddl, table.oid), { ...column, notNull: false }))
-  if (table.kind === 'c') return
+  update(ddl, withColumn(current(ddl, table.oid), { ...column, notNull: false }))
+  // A primary key looks at the rows itself, when it is added.
+  const isKey = draft.constraints.some((each) => each.contype === 'CONSTR_PRIMARY')
+  return { table, column: { ...column, notNull: column.notNull && !isKey } }
+}
+
+/** Its value in the rows that are there. */
+async function fillColumn(ddl: Ddl, { table, column }: Added): Promise<void> {
+  let row = current(ddl, table.oid)
   const expression = column.default ?? domainDefault(ddl.editor, column.type)
   if (expression !== undefined) refuseRowUses(ddl, table)
   const ruled = hasDomainRules(ddl.editor, column.type)
@@ -115,11 +129,11 @@ async function putColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Prom
     const folded = constantFold(expression, ddl.editor, ddl.session.context)
     const value = folded.kind === 'const' ? folded.value : bound(ddl, expression)([], x)
     if (value !== null) {
-      row = update(ddl, withColumn(row, { ...column, notNull: false, missing: { value } }))
+      row = update(ddl, withColumn(row, { ...findColumn(row, column.name)!, missing: { value } }))
       await refillOverRows(ddl, [table.rowType])
     }
   }
-  if (column.notNull && !draft.constraints.some((each) => each.contype === 'CONSTR_PRIMARY')) {
+  if (column.notNull) {
     if (findColumn(row, column.name)!.missing === undefined) await validateNotNull(ddl, row, column)
     row = update(
       ddl,
