@@ -190,7 +190,7 @@ function checkConcurrent(ddl: Ddl, row: RelationRow, keeps: boolean): void {
 /** What PostgreSQL's comparison of old and new rows cannot tell apart. */
 async function refuseDuplicates(ddl: Ddl, table: RelationRow): Promise<void> {
   const name = fullName(ddl, table)
-  const sql = `SELECT d::text FROM ${name} d WHERE d.* IS NOT NULL GROUP BY 1 HAVING count(*) > 1 LIMIT 1`
+  const sql = `SELECT d.*::text FROM ${name} d WHERE d.* IS NOT NULL GROUP BY 1 HAVING count(*) > 1 LIMIT 1`
   ddl.session.transaction.ensure().beginStatement()
   const found = await firstRow(ddl, ownQuery(ddl, sql))
   if (found === undefined) return
