@@ -85,3 +85,42 @@ test('a superuser alters predefined roles, and gives pg_database_owner members',
     ALTER ROLE pg_monitor NOLOGIN; ALTER ROLE pg_monitor RESET ALL; SET ROLE r; CREATE TABLE public.t (); ROLLBACK`)
   expect(answer).not.toContain('ERROR')
 })
+
+const WHOLE_ROWS = `CREATE TABLE p (a int, b int) PARTITION BY LIST (a);
+  CREATE FUNCTION is_good(p) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT $1.b > 0'`
+
+test('a partition that has left reads its rows as its own', async () => {
+  await db.ask(`${WHOLE_ROWS}; ALTER TABLE p ADD CHECK (p IS NOT NULL); CREATE INDEX ON p ((p));
+    CREATE TABLE c PARTITION OF p DEFAULT PARTITION BY LIST (b); CREATE TABLE d PARTITION OF c DEFAULT;
+    INSERT INTO p VALUES (1, 1); ALTER TABLE p DETACH PARTITION c; DROP TABLE p CASCADE`)
+  expect(await db.ask('INSERT INTO c VALUES (2, 2)')).toBe('INSERT 0 1')
+  expect(await db.ask('INSERT INTO c VALUES (2, NULL)')).toContain('23514')
+  expect(await db.ask("SET enable_seqscan = off; SELECT a FROM d WHERE d = '(1,1)'::d")).toContain('1\nSELECT 1')
+  expect(await db.ask("SELECT count(*) FROM pg_index WHERE indrelid = 'd'::regclass")).toBe('1\nSELECT 1')
+})
+
+test.each(['p IS NOT NULL', 'is_good(p)'])(
+  'a partition with CHECK (%s) is attached again as a dump does it',
+  async (check) => {
+    await db.ask(`${WHOLE_ROWS}; ALTER TABLE p ADD CONSTRAINT k CHECK (${check}); CREATE INDEX whole ON p ((p));
+    CREATE TABLE c PARTITION OF p DEFAULT`)
+    const [printed] = (
+      await db.ask("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conrelid = 'c'::regclass")
+    ).split('\n')
+    const answer = await db.ask(`DROP TABLE c; DROP INDEX whole; CREATE TABLE c (a int, b int, CONSTRAINT k ${printed});
+    ALTER TABLE p ATTACH PARTITION c DEFAULT; CREATE INDEX whole ON ONLY p ((p.*)); CREATE INDEX part ON c ((c.*));
+    ALTER INDEX whole ATTACH PARTITION part`)
+    expect(answer).not.toContain('ERROR')
+    expect(await db.ask('INSERT INTO p VALUES (1, 1)')).toBe('INSERT 0 1')
+    if (check === 'is_good(p)') expect(await db.ask('INSERT INTO p VALUES (1, -1)')).toContain('23514')
+    else expect(await db.ask('INSERT INTO p VALUES (1, NULL)')).toContain('23514')
+  },
+)
+
+test("a check's function reads all partitions after a change of type", async () => {
+  await db.ask(`CREATE TABLE p (k int, a int) PARTITION BY LIST (k);
+    CREATE TABLE c PARTITION OF p FOR VALUES IN (1); CREATE TABLE d PARTITION OF p DEFAULT; INSERT INTO p VALUES (1, 1), (2, 2);
+    CREATE FUNCTION f(text) RETURNS bool LANGUAGE plpgsql STABLE AS 'BEGIN RETURN (SELECT max(length(a::text)) < 5 FROM p); END';
+    ALTER TABLE p ADD CHECK (f(a::text))`)
+  expect(await db.ask('ALTER TABLE p ALTER a TYPE text')).toBe('ALTER TABLE')
+})

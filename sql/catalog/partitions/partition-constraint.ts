@@ -14,6 +14,7 @@ import { replaceVars } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Catalog, OrderOperators, PartitionBound, PartitionKey, RangeEnd, RelationRow } from '../catalog.ts'
+import { rowOfColumns } from '../descriptors/whole-rows.ts'
 import { columnsIn, partitionsOf } from './partitions.ts'
 
 type BoundOf<K extends PartitionBound['kind']> = Extract<PartitionBound, { kind: K }>
@@ -40,7 +41,11 @@ export function partitionConstraint(
   if (all.length === 0) return undefined
   const columns = columnsIn(parent, table)
   return replaceVars(and(all), (_, column, original) =>
-    column > 0 ? { ...original, column: columns[column]! } : undefined,
+    column > 0
+      ? { ...original, column: columns[column]! }
+      : column === 0
+        ? rowOfColumns(catalog, table, original)
+        : undefined,
   )
 }
 

@@ -9,6 +9,7 @@ import type { Query } from '../../plan/query.ts'
 import { prettyViewSql } from '../builtin/builtin.ts'
 import type { ConstraintRow, ForeignKeyAction, IndexKey, RelationRow, TypeRow } from '../catalog.ts'
 import { presentExpression, withPresentColumns } from '../descriptors/stored-query.ts'
+import { withOwnRows } from '../descriptors/whole-rows.ts'
 import {
   collationName,
   type NameScope,
@@ -180,7 +181,11 @@ export function constraintText(
       text =
         constraint.check === undefined
           ? ''
-          : checkText(scope, expressionText(scope, constraint.check, table, pretty), constraint.noInherit === true)
+          : checkText(
+              scope,
+              expressionText(scope, withOwnRows(scope.catalog, table, constraint.check), table, pretty),
+              constraint.noInherit === true,
+            )
       break
     case 'f':
       text = foreignKeyText(scope, table, constraint, names)

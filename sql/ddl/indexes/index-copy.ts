@@ -30,7 +30,7 @@ export function copyIndex(
     ...key,
     name: key.expression === undefined ? table.columns[columns[key.column]! - 1]!.name : old.columns[i]!.name,
     column: key.column === 0 ? 0 : columns[key.column]!,
-    ...(key.expression === undefined ? {} : { expression: inChild(adapted(key.expression), columns) }),
+    ...(key.expression === undefined ? {} : { expression: adapted(inChild(key.expression, columns)) }),
   }))
   const addition = nameAddition(
     indexColumnNames([...keys.map((key) => key.name), ...include.map((number) => table.columns[number - 1]!.name)]),
@@ -56,7 +56,7 @@ export function copyIndex(
     unique: index.unique,
     nullsNotDistinct: index.nullsNotDistinct,
     primary: index.primary,
-    predicate: index.predicate && inChild(adapted(index.predicate), columns),
+    predicate: index.predicate && adapted(inChild(index.predicate, columns)),
     clustered: index.primary && index.immediate,
     immediate: index.immediate,
     options: old.options,

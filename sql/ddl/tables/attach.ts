@@ -6,6 +6,7 @@ import type { AlterTableCmd, PartitionBoundSpec, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../../storage/kv/kv.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
+import { withOwnRows } from '../../catalog/descriptors/whole-rows.ts'
 import { columnsIn, isInheritedKey, isReferencedPart, partitionsOf } from '../../catalog/partitions/partitions.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
@@ -22,6 +23,7 @@ import { findColumn } from '../indexes/index-make.ts'
 import { withoutParent } from './alter-family.ts'
 import { addReferencedParts, releasePartition } from './foreign-parts.ts'
 import { inChild, requireParent, withParent } from './inherit.ts'
+import { takeOwnRows } from './own-rows.ts'
 import { boundOf } from './partition-bounds.ts'
 import { checkDefault, checkRows } from './partition-rows.ts'
 import { attachIndex, inheritParts, isShare } from './partitions.ts'
@@ -130,6 +132,7 @@ export async function detach(ddl: Ddl, parent: RelationRow, child: RelationRow):
   for (const constraint of rest.constraints)
     if (isInheritedKey(rest, constraint)) addReferencedParts(ddl, child.oid, constraint)
   removeCopies(ddl, child.oid)
+  await takeOwnRows(ddl, child.oid)
 }
 
 /** The copies of the partitioned table's triggers, in the partitions below too. */
@@ -211,6 +214,7 @@ export async function disinherit(ddl: Ddl, child: RelationRow, command: AlterTab
   if (child.parents?.includes(parent.oid) !== true)
     throw sqlError('42P01', `relation "${parent.name}" is not a parent of relation "${child.name}"`)
   leave(ddl, parent, child)
+  await takeOwnRows(ddl, child.oid)
 }
 
 function forbidCircle(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
@@ -267,7 +271,8 @@ function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
     if (constraint.type !== 'c' || constraint.noInherit === true) continue
     const own = child.constraints.find((each) => each.type === 'c' && each.name === constraint.name)
     if (own === undefined) throw sqlError('42804', `child table is missing constraint "${constraint.name}"`)
-    if (!sameExpression(own.check!, inChild(constraint.check!, columns)))
+    const check = inChild(constraint.check!, columns)
+    if (!sameExpression(withOwnRows(ddl.editor, child, own.check!), withOwnRows(ddl.editor, child, check)))
       throw sqlError('42804', `child table "${child.name}" has different definition for check constraint "${own.name}"`)
     if (own.noInherit === true)
       throw sqlError(
@@ -279,7 +284,11 @@ function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
         '42P17',
         `constraint "${own.name}" conflicts with NOT VALID constraint on child table "${child.name}"`,
       )
-    checks.set(own.oid, { ...own, inheritance: { ...withParent(own), ...(isPartition ? { local: false } : {}) } })
+    checks.set(own.oid, {
+      ...own,
+      check,
+      inheritance: { ...withParent(own), ...(isPartition ? { local: false } : {}) },
+    })
   }
   update(ddl, {
     ...child,

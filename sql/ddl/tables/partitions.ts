@@ -5,8 +5,10 @@
 import type { ColumnDef, PartitionBoundSpec } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ConstraintRow, RelationRow, TriggerRow } from '../../catalog/catalog.ts'
+import { isWholeRow } from '../../catalog/descriptors/whole-rows.ts'
 import { columnsIn, isReferencedPart, partitionsBelow, partitionsOf } from '../../catalog/partitions/partitions.ts'
-import { sameExpression } from '../../plan/walk.ts'
+import type { Expression } from '../../plan/expression.ts'
+import { mapTree, sameExpression } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { withColumn } from '../alter-target.ts'
 import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
@@ -119,7 +121,10 @@ export function isShare(
   isKey: boolean,
 ): boolean {
   const [own, other] = [part.index!, whole.index!]
-  const same = (a: unknown, b: unknown) => sameExpression(a, b === undefined ? undefined : inChild(b, columns))
+  const plain = (e: Expression | undefined) =>
+    e && mapTree(e, (node) => (isWholeRow(node) ? { ...node, type: table.rowType } : node))
+  const same = (a: Expression | undefined, b: Expression | undefined) =>
+    sameExpression(plain(a), plain(inChild(b, columns)))
   return (
     own.method === other.method &&
     own.unique === other.unique &&

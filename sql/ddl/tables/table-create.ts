@@ -8,8 +8,9 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { countFromStart } from '../../access/row-numbers.ts'
 import { errorAt, namesOf } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
+import { isWholeRow, withOwnRows } from '../../catalog/descriptors/whole-rows.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite, sameExpression } from '../../plan/walk.ts'
+import { nodesOf, rewrite, sameExpression } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { setComment } from '../comment.ts'
 import {
@@ -37,7 +38,6 @@ import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './
 import { append, constraintNamed } from './constraint-rows.ts'
 import { addConstraint, mergeCheck } from './constraints.ts'
 import { conflictingDefaults, inheritChecks, inheritedDrafts, mergedDraft, openParents } from './inherit.ts'
-import { requireSameRows, withOwnRows } from './liked-rows.ts'
 import { optionList } from './options.ts'
 import { partitioningOf } from './partition-bounds.ts'
 import { becomePartition, inheritParts, partitionDraft } from './partitions.ts'
@@ -377,6 +377,15 @@ const renumber = (e: Expression, numbers: ReadonlyMap<number, number>): Expressi
       : node,
   )
 
+const shapeOf = ({ columns }: RelationRow): string =>
+  JSON.stringify(columns.filter(({ dropped }) => !dropped).map(({ name, type }) => [name, type]))
+
+/** What reads whole rows would miss the new table's other columns. PostgreSQL refuses also where they have the same ones. */
+function requireSameRows(from: RelationRow, table: RelationRow, tree: unknown, detail: string): void {
+  if (shapeOf(from) !== shapeOf(table) && nodesOf(tree).some(isWholeRow))
+    throw sqlError('0A000', 'cannot convert whole-row table reference', { detail })
+}
+
 function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Liked): void {
   for (const constraint of from.constraints) {
     if (constraint.type !== 'c') continue
@@ -392,7 +401,7 @@ function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Li
       ...own,
       oid: ddl.editor.nextOid(),
       columns: constraint.columns.map((number) => numbers.get(number) ?? number),
-      check: renumber(withOwnRows(ddl.editor, from, table, constraint.check!), numbers),
+      check: withOwnRows(ddl.editor, table, renumber(constraint.check!, numbers)),
       validated: true,
     }
     const known = constraintNamed(current(ddl, table.oid), row.name)
@@ -421,7 +430,7 @@ async function likeIndexes(ddl: Ddl, table: RelationRow, { from, numbers, option
     const { name, index } = current(ddl, each)
     requireSameRows(from, table, index, `Index "${name}" contains a whole-row table reference.`)
     requireUsageIn(ddl, index)
-    const made = copyIndex(ddl, from, each, table.oid, columns, (e) => withOwnRows(ddl.editor, from, table, e))
+    const made = copyIndex(ddl, from, each, table.oid, columns, (e) => withOwnRows(ddl.editor, table, e))
     const comment = ddl.editor.comment(CLASS.relation, each, 0)
     if ((options & LIKE.comments) !== 0 && comment !== undefined) setComment(ddl, CLASS.relation, made.oid, 0, comment)
   }

@@ -6,7 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
 import type { ColumnRow, ConstraintRow, RelationRow } from '../../catalog/catalog.ts'
-import { checkOver } from '../../catalog/descriptors/checks.ts'
+import { checkOver } from '../../catalog/descriptors/whole-rows.ts'
 import { referencedCollations } from '../../catalog/types/collations.ts'
 import { bindContext } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
