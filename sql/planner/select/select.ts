@@ -14,7 +14,15 @@ import type { FromItem, Query, Relation, Target } from '../../plan/query.ts'
 import { forEachChild, sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { aheadOfGuards, callsVolatile, conjuncts, guardsFirst, isVolatile, rejectsNulls } from '../conditions.ts'
+import {
+  aheadOfGuards,
+  callsVolatile,
+  conjuncts,
+  guardsFirst,
+  isVolatile,
+  rejectsNulls,
+  relationsIn,
+} from '../conditions.ts'
 import { COST, createEstimator } from '../estimate.ts'
 import { planFrom } from '../join/join.ts'
 import { cheapest, filtered, isKept, type JoinContext } from '../join/join-pair.ts'
@@ -108,7 +116,13 @@ export function planRows(
   const extra = extraOf(query)
   const usedBut = (but: Expression | undefined, without: readonly Expression[]) => {
     const asked = conditions.flatMap(splitAnd).filter((e) => !without.includes(e))
-    return columnsUsed({ ...query, where: undefined }, [extra, asked, partsOf(semis, without)], but)
+    const below = [extra, asked, partsOf(semis, without)]
+    if (but === undefined) return columnsUsed({ ...query, where: undefined }, below)
+    // Only what lies above the joins finds its value in the row: a join hands bare columns to its other side.
+    const above = columnsUsed(undefined, [query.targets, query.windows], but)
+    const found = columnsUsed({ ...query, where: undefined, targets: [], windows: [] }, below)
+    for (const [relation, columns] of above) found.set(relation, new Set([...(found.get(relation) ?? []), ...columns]))
+    return found
   }
   const used = usedBut(undefined, [])
   const showsRows = semis.length === 0 && !isGrouped(query) && isPlainRows(query)
@@ -144,7 +158,7 @@ export function planRows(
         available,
         slotOf,
         subqueries,
-        order,
+        order !== undefined && isMadeOfPadding(level, query, conditions, relation, order) ? undefined : order,
       )
     },
   })
@@ -196,8 +210,21 @@ const splitAnd = (e: Expression): Expression[] => (e.kind === 'and' ? e.args.fla
 const partsOver = (path: Path, e: Expression): Expression[] =>
   e.kind === 'and' && path.layout.find(e) < 0 ? e.args.flatMap((arg) => partsOver(path, arg)) : [e]
 
-/** A row that an outer join made up cannot be locked. There is none where a condition `above` the join rejects its NULLs. */
-function refuseNullableLocks(level: Level, query: Query): void {
+/** A scan that sorts may give its key as a column, which an outer join pads with NULL. `coalesce(v, …)` is something else there. */
+function isMadeOfPadding(
+  level: Level,
+  query: Query,
+  where: readonly Expression[],
+  relation: number,
+  { order: [first] }: WantedOrder,
+): boolean {
+  if (first === undefined || query.relations.length === 1 || !relationsIn(first.expression).has(relation)) return false
+  if (rejectsNulls(level, first.expression, (column) => column.relation === relation)) return false
+  return paddedRelations(level, query, where).has(relation)
+}
+
+/** Those of which an outer join may make up rows. It makes none where a condition above it rejects their NULLs. */
+function paddedRelations(level: Level, query: Query, where: readonly Expression[]): ReadonlySet<number> {
   const nullable = new Set<number>()
   const visit = (item: FromItem, above: readonly Expression[]): void => {
     if (item.kind === 'relation') return
@@ -213,7 +240,13 @@ function refuseNullableLocks(level: Level, query: Query): void {
       else visit(side, item.type === 'inner' ? [...above, ...conjuncts(item.on)] : above)
     }
   }
-  for (const item of query.from) visit(item, conjuncts(query.where))
+  for (const item of query.from) visit(item, where)
+  return nullable
+}
+
+/** A row that an outer join made up cannot be locked. */
+function refuseNullableLocks(level: Level, query: Query): void {
+  const nullable = paddedRelations(level, query, conjuncts(query.where))
   const lock = query.rowLocks.find(({ relation }) => nullable.has(relation))
   if (lock === undefined) return
   const name = { 'key-share': 'KEY SHARE', share: 'SHARE', 'no-key-update': 'NO KEY UPDATE', update: 'UPDATE' }[
