@@ -31,6 +31,7 @@ import {
   planQuery,
   type Reading,
   refuseReadOnly,
+  refuseUnpopulated,
   type Statement,
   toLast,
 } from '../session/statement.ts'
@@ -329,6 +330,7 @@ function* statementSteps(
   args: readonly Value[],
 ): Generator<Pause | readonly Row[], void, undefined> {
   const { planned, operator } = prepared
+  refuseUnpopulated(prepared)
   const txn = session.transaction.ensure()
   if (row.volatility === 'v' || !txn.hasBegun) txn.beginStatement()
   if (planned.writes.length > 0) session.runner.beforeWrite(session.transaction.statementMark())

@@ -51,6 +51,7 @@ import {
   refuseFailed,
   refuseGiven,
   refuseReadOnly,
+  refuseUnpopulated,
   type Statement,
   sameFields,
   waitsInPlace,
@@ -495,11 +496,8 @@ export class Runner implements Runs {
 
   #beginPortal(portal: Portal, maxRows: number, sink: Sink, ended?: () => void): MaybePromise<string | undefined> {
     portal.prepared = fittedTo(this.#session, portal.prepared!, portal.parameters)
-    const { planned, unpopulated } = portal.prepared
-    if (unpopulated !== undefined)
-      throw sqlError('55000', `materialized view "${unpopulated}" has not been populated`, {
-        hint: 'Use the REFRESH MATERIALIZED VIEW command.',
-      })
+    const { planned } = portal.prepared
+    refuseUnpopulated(portal.prepared)
     if (planned.writes.length > 0 && this.#session.transaction.readOnly)
       refuseReadOnly(this.#session.catalog, portal.prepared.query, planned.writes)
     const { transaction } = this.#session

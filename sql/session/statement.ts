@@ -642,6 +642,14 @@ export function refuseGiven(
   if (error !== undefined) throw error
 }
 
+/** Throws 55000. */
+export function refuseUnpopulated({ unpopulated }: PreparedQuery): void {
+  if (unpopulated !== undefined)
+    throw sqlError('55000', `materialized view "${unpopulated}" has not been populated`, {
+      hint: 'Use the REFRESH MATERIALIZED VIEW command.',
+    })
+}
+
 /** The client was told of other rows than the statement would give now. */
 export const changedResult = (): SqlError => sqlError('0A000', 'cached plan must not change result type')
 

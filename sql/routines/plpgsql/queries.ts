@@ -30,6 +30,7 @@ import {
   type PreparedQuery,
   planQuery,
   refuseReadOnly,
+  refuseUnpopulated,
   type Statement,
   toLast,
 } from '../../session/statement.ts'
@@ -254,10 +255,7 @@ export function* queryRows<F extends Asking>(
   let prepared = fittedTo(session, planned.prepared, parameters)
   if (mayStop) prepared = forFirstRows(session, prepared, parameters)
   const { writes, command, outerSlots } = prepared.planned
-  if (prepared.unpopulated !== undefined)
-    throw sqlError('55000', `materialized view "${prepared.unpopulated}" has not been populated`, {
-      hint: 'Use the REFRESH MATERIALIZED VIEW command.',
-    })
+  refuseUnpopulated(prepared)
   const txn = session.transaction.ensure()
   if (frame.isVolatile || !txn.hasBegun) txn.beginStatement()
   else if (writes.length > 0 || command !== 'select') throw inQuery(notVolatile(command), planned.fragment)
