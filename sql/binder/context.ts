@@ -77,9 +77,9 @@ export interface BindContext {
   notice(severity: 'NOTICE' | 'WARNING', code: string, message: string): void
 }
 
-/** A place in the text that names something of the catalog. `routine`: a function's name before one of its parameters. */
+/** A place in the text that names something of the catalog. `routine`: a function's name before one of its parameters. `key`: a constraint, by its index. */
 export interface Mention {
-  readonly kind: 'relation' | 'column' | 'regclass' | 'function' | 'routine' | 'type' | 'operator'
+  readonly kind: 'relation' | 'column' | 'regclass' | 'function' | 'routine' | 'type' | 'operator' | 'key'
   readonly object: Oid
   readonly location: number
   readonly column?: number

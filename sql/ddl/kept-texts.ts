@@ -6,6 +6,7 @@
  *     when it is stored         insert into log select * from t     →    insert into public.log select * from public.t
  *     alter table t add b int                                       →    insert into public.log select t.a from public.t
  */
+import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRuleAction, type MeantColumn, type Mention, type Sense } from '../binder/binder.ts'
 import { ownersPath } from '../binder/rewrite/rule-context.ts'
@@ -36,6 +37,7 @@ import {
   type Name,
   type Named,
   nameEdit,
+  operatorEdits,
   type Placed,
   wordsOf,
 } from './text-edits.ts'
@@ -76,7 +78,7 @@ const asStored =
 function nameOf(catalog: Catalog, { kind, object, column }: Mention): Name {
   const row = ROWS[kind](catalog, object)!
   if (column !== undefined) return { schema: undefined, name: catalog.relation(object)!.columns[column - 1]!.name }
-  const isBare = kind === 'routine' || (row.namespace === PG_CATALOG && kind !== 'relation')
+  const isBare = kind === 'routine' || kind === 'key' || (row.namespace === PG_CATALOG && kind !== 'relation')
   return { schema: isBare ? undefined : catalog.namespace(row.namespace)!.name, name: row.name }
 }
 const ROWS: Record<Mention['kind'], (c: Catalog, object: Oid) => { name: string; namespace: Oid } | undefined> = {
@@ -87,6 +89,7 @@ const ROWS: Record<Mention['kind'], (c: Catalog, object: Oid) => { name: string;
   routine: (c, object) => c.function(object),
   type: (c, object) => c.typeRow(object),
   operator: (c, object) => c.operator(object),
+  key: (c, object) => c.relation(object),
 }
 
 /** `b.source` ends with `text`. */
@@ -110,11 +113,16 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => Query
   }
 }
 
-function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
+function actionNodes(text: string): Node[] {
   const parsed = parse(text)
   if (parsed instanceof Promise) throw sqlError('54001', 'stack depth limit exceeded')
+  return parsed.map(({ node }) => node)
+}
+
+function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
+  const nodes = actionNodes(text)
   return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) =>
-    parsed.flatMap(({ node }) => ('NotifyStmt' in node ? [] : bindRuleAction(b, table, node))),
+    nodes.flatMap((node) => ('NotifyStmt' in node ? [] : bindRuleAction(b, table, node))),
   )
 }
 
@@ -133,7 +141,7 @@ function nameEdits(catalog: Catalog, text: string, names: readonly Named[]): Edi
 }
 
 /** With schemas, and with dates and times as every session reads them. */
-function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string {
+function qualified(ddl: Ddl, text: string, { names, moments }: Meaning, treeOf: (text: string) => unknown): string {
   const inSchemas = names.filter(({ schema }) => schema !== undefined)
   const context: TypeContext = {
     settings: { ...ddl.session.context.settings, dateStyle: 'ISO' },
@@ -145,11 +153,12 @@ function qualified(ddl: Ddl, text: string, { names, moments }: Meaning): string 
   const pinned = plain.flatMap(({ at, type, value }) =>
     literalEdit(text, at, context.type(type).output(value, context)),
   )
-  return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...pinned])
+  const operators = operatorEdits(text, names, treeOf)
+  return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...operators, ...pinned])
 }
 
-/** Bound statements do not name the columns that they write, nor the operators in the target of ON CONFLICT. */
-function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]): ObjectAddress[] {
+/** Bound statements do not name the columns that they write, nor the operators and constraints in the target of ON CONFLICT. */
+function withNamed(catalog: Catalog, bound: readonly ObjectAddress[], meanings: readonly Meaning[]): ObjectAddress[] {
   const named = meanings.flatMap(({ names, columns }) => [
     ...names
       .filter(({ kind }) => kind === 'relation' || kind === 'column')
@@ -166,6 +175,10 @@ function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]
       .flatMap(({ names }) => names)
       .filter(({ kind, schema }) => kind === 'operator' && schema !== undefined)
       .map(({ object }) => ({ classOid: CLASS.operator, object, sub: 0 })),
+    ...meanings
+      .flatMap(({ names }) => names)
+      .filter(({ kind }) => kind === 'key')
+      .map(({ object }) => ({ classOid: CLASS.constraint, object: constraintOf(catalog, object), sub: 0 })),
     ...named.filter(({ object }) => object >= FIRST_USER_OID).map((each) => ({ classOid: CLASS.relation, ...each })),
   ]
   // A column stands for its table.
@@ -174,17 +187,25 @@ function withNamed(bound: readonly ObjectAddress[], meanings: readonly Meaning[]
   return [...new Map(needed.map((each) => [`${each.classOid} ${each.object} ${each.sub}`, each])).values()]
 }
 
+function constraintOf(catalog: Catalog, index: Oid): Oid {
+  const keys = catalog.relation(catalog.relation(index)!.index!.table)!.constraints
+  return keys.find((each) => each.index === index && each.type !== 'f')!.oid
+}
+
 /** Throws 42501: its maker has to have USAGE on its types and the schemas of what it calls, and nobody is asked later. */
 export function actionWithSchemas(ddl: Ddl, table: RelationRow, text: string): string {
-  const { editor, session } = ddl
   const meaning = inAction(ddl, table, text)
   requireUsageIn(ddl, meaning.queries)
-  for (const { kind, object } of meaning.names) {
+  requireSchemas(ddl, meaning)
+  return qualified(ddl, text, meaning, actionNodes)
+}
+
+function requireSchemas({ editor, session }: Ddl, { names }: Meaning): void {
+  for (const { kind, object } of names) {
     const namespace = kind === 'function' || kind === 'operator' ? ROWS[kind](editor, object)!.namespace : PG_CATALOG
     if (namespace !== PG_CATALOG && !mayUseSchema(editor, session.userOid, namespace))
       throw sqlError('42501', schemaDenied(editor, namespace))
   }
-  return qualified(ddl, text, meaning)
 }
 
 /** What it uses itself: not what lies behind the views that it changes, or in the rules that it sets off. */
@@ -192,14 +213,18 @@ export function usesOfRule(ddl: Ddl, table: RelationRow, { actions, when }: Rule
   const meanings = actions.map((text) => inAction(ddl, table, text))
   const trees = [when, meanings.map(({ queries }) => queries)]
   const bound = references(ddl.editor, trees, undefined).filter(({ object }) => object !== table.oid)
-  return withNamed(bound, meanings).filter(({ object, sub }) => object !== table.oid || sub !== 0)
+  return withNamed(ddl.editor, bound, meanings).filter(({ object, sub }) => object !== table.oid || sub !== 0)
 }
 
 /** Like a rule, a body depends only on what it uses itself. */
 export function keptBody(ddl: Ddl, row: FunctionRow): Required<Pick<FunctionRow, 'body' | 'uses'>> {
   const meaning = inBody(ddl, row, row.body!)
+  requireSchemas(ddl, meaning)
   const bound = references(ddl.editor, meaning.queries, undefined)
-  return { body: qualified(ddl, row.body!, meaning), uses: withNamed(bound, [meaning]) }
+  return {
+    body: qualified(ddl, row.body!, meaning, (body) => bodyStatements(body).nodes),
+    uses: withNamed(ddl.editor, bound, [meaning]),
+  }
 }
 
 // ── Following ──────────────────────────────────────────────────────────────────────────────────────────────────

@@ -9,6 +9,7 @@ import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { parameterNames } from '../catalog/print/routine-text.ts'
 import { type Token, tokensOf } from '../parser/tokens.js'
+import { SqlError } from '../types/error.ts'
 import { foldName } from '../types/text/string-types.ts'
 
 export interface Name {
@@ -75,10 +76,20 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
       return put(tokens.slice(was.isLast === true ? last : first).find(isName), whole)
     case 'regclass':
       return tokens[first]!.text.startsWith("'") ? put(tokens[first], `'${whole.replaceAll("'", "''")}'`) : undefined
-    case 'operator':
-      return now.schema === undefined || OWN_PRECEDENCE.has(was.name) || !text.startsWith(was.name, was.at)
+    case 'key':
+      return put(tokens.slice(first + 2).find(isName), whole)
+    case 'operator': {
+      if (now.schema === undefined) return undefined
+      if (spelled(tokens[first]!) === 'operator')
+        return put(
+          tokens.slice(first).find((token) => token.text === ')'),
+          inSchema(now),
+          was.at,
+        )
+      return OWN_PRECEDENCE.has(was.name) || !text.startsWith(was.name, was.at)
         ? undefined
-        : { from: was.at, to: was.at + was.name.length, text: ` OPERATOR(${quoteIdentifier(now.schema)}.${now.name}) ` }
+        : { from: was.at, to: was.at + was.name.length, text: ` ${inSchema(now)} ` }
+    }
     case 'function':
       return isName(tokens[last]!) && tokens[last + 1]?.text === '(' ? put(tokens[last], whole, was.at) : undefined
     case 'type':
@@ -93,8 +104,54 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
   }
 }
 
-/** A string in any of its quotes. */
-/** It may go on in the next line. */
+const inSchema = ({ schema, name }: Name): string => `OPERATOR(${quoteIdentifier(schema!)}.${name})`
+/** How far a right operand's end is looked for. */
+const OPERAND_TOKENS_MAX = 64
+
+/**
+ * Schemas for the operators that `nameEdit` leaves alone: without one a dump compares `citext` as text. The right operand gets
+ * parentheses where the grammar would otherwise build another tree.
+ */
+export function operatorEdits(text: string, names: readonly Named[], treeOf: (text: string) => unknown): Edit[] {
+  const isWritten = ({ name, at }: Named): boolean =>
+    text.startsWith(name, at) || (name === '<>' && text.startsWith('!=', at))
+  const operators = names.filter(
+    (each) => each.kind === 'operator' && OWN_PRECEDENCE.has(each.name) && each.at >= 0 && isWritten(each),
+  )
+  if (operators.every(({ schema }) => schema === undefined)) return []
+  const shapeOf = (edits: readonly Edit[]): string | undefined => {
+    try {
+      return JSON.stringify(treeOf(edited(text, edits)), withoutPlaces)
+    } catch (error) {
+      if (error instanceof SqlError && error.code === '42601') return undefined
+      throw error
+    }
+  }
+  const meant = shapeOf([])
+  const ends = wordsOf(text).map(endOf)
+  const edits: Edit[] = []
+  for (const each of operators.sort((a, b) => b.at - a.at)) {
+    // One sign may stand for the operators of a row's fields.
+    if (each.schema === undefined || operators.some(({ at, schema }) => at === each.at && schema !== each.schema))
+      continue
+    const sign = { from: each.at, to: each.at + each.name.length }
+    const enclosed = ends
+      .filter((end) => end > sign.to)
+      .slice(0, OPERAND_TOKENS_MAX)
+      .map((end) => [{ ...sign, text: ` ${inSchema(each)} (` }, inserted(end, ')')])
+    const wordings = [[{ ...sign, text: ` ${inSchema(each)} ` }], ...enclosed]
+    edits.push(...(wordings.find((more) => shapeOf([...edits, ...more]) === meant) ?? []))
+  }
+  return edits
+}
+
+/** Of a parse tree, and without the schemas of operators. */
+function withoutPlaces(key: string, value: unknown): unknown {
+  if (/location|_start$|_end$|^stmt_len$/.test(key)) return undefined
+  return (key === 'name' || key === 'operName') && Array.isArray(value) ? value.at(-1) : value
+}
+
+/** A string in any of its quotes. It may go on in the next line. */
 const STRING = /[eE]'(?:[^'\\]|\\.|''|'[ \t\r]*\n\s*')*'|(?:[uU]&)?'(?:[^']|''|'[ \t\r]*\n\s*')*'|(\$[^$\s]*\$).*?\1/sy
 
 export function literalEdit(text: string, at: number, value: string): Edit[] {

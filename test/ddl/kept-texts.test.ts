@@ -46,3 +46,44 @@ insert into v values (1);
 `)
   expect(text).toContain(`ERROR:  0A000: a change with the view's own defaults through view "v"`)
 })
+
+test("an extension's operators mean the same without a search path, and follow their schema", async () => {
+  const text = await answers(`create schema ext;
+create extension citext schema ext;
+set search_path = public, ext;
+create table people (name citext, n int);
+insert into people values ('Bob', 0), ('Al', 0);
+create function f(x citext) returns void language sql begin atomic
+  update people set n = n + 1 where name=x and name != 'al'::citext and (name = x || '') is not null and name <= ('b' || 'OB')::citext; end;
+set search_path = '';
+do $$ declare made text := pg_get_functiondef('public.f'::regproc); begin drop function public.f; execute made; end $$;
+alter schema ext rename to extensions;
+select public.f('BOB');
+select name, n from public.people order by 1;
+`)
+  expect(text).not.toContain('ERROR')
+  expect(text).toContain('Al|0\nBob|1')
+})
+
+test('an operand that would bind otherwise gets parentheses', async () => {
+  const text = await answers(`create extension hstore;
+create table t (h hstore);
+create rule r as on insert to t do also delete from t where h = new.h - 'a'::text || 'b=>1' and true;
+select definition from pg_rules where rulename = 'r';
+`)
+  expect(text.replaceAll(/\s+/g, ' ')).toContain(
+    "h OPERATOR(public.=) ( new.h OPERATOR(public.-) 'a'::text OPERATOR(public.||) 'b=>1') and true",
+  )
+})
+
+test('a body without its key yet is no way into a schema', async () => {
+  const text = await answers(`create schema secret;
+create function secret.f() returns int return 1;
+create role r;
+grant create on schema public to r;
+set role r;
+create table t (id int);
+create function g() returns int language sql begin atomic insert into t values (1) on conflict (id) do nothing returning secret.f(); end;
+`)
+  expect(text).toContain('42501: permission denied for schema secret')
+})

@@ -64,7 +64,8 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       throw errorAt(b, '42704', `constraint "${infer.conname}" for table "${row.name}" does not exist`)
     if (constraint.type === 'x' && node.action !== 'ONCONFLICT_NOTHING')
       throw sqlError('42809', 'ON CONFLICT DO UPDATE not supported with exclusion constraints')
-    if (b.catalog.relation(constraint.index!)?.index?.valid === false) throw noArbiter(b)
+    if (b.catalog.relation(constraint.index!)?.index?.valid === false && b.mentions === undefined) throw noArbiter(b)
+    mention(b, 'key', constraint.index!, infer.location)
     return { indexes: [constraint.index!] }
   }
   const named = (infer.indexElems ?? []).map((element): Expression => {
@@ -114,7 +115,8 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       elements.every((element, i) => keys.some((key, at) => same(key, element) && isCollated(at, i)))
     )
   })
-  if (found.length === 0) throw noArbiter(b)
+  // A text that is only read may come before its index, as in a dump.
+  if (found.length === 0 && b.mentions === undefined) throw noArbiter(b)
   if (!isOpen) return { indexes: found }
   const predicates = found
     .map((each) => b.catalog.relation(each)!.index!.predicate)

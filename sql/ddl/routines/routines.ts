@@ -14,6 +14,7 @@ import type {
 } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import {
+  type BindContext,
   bind,
   bindConstantExpression,
   bindProcedureCall,
@@ -501,6 +502,7 @@ function checkReplace(
 function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: Set<Oid>): Query[] {
   const { session } = ddl
   const polymorphic = [...row.argTypes, row.returnType].some((type) => POLYMORPHIC.has(type))
+  const isChecked = session.settings.bool('check_function_bodies')
   try {
     const { nodes, source } =
       node.sql_body === undefined
@@ -511,12 +513,12 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
     nodes.forEach((each, i) => {
       if (polymorphic || !isQueryNode(selectInto(each))) return
       const context = routineContext(session, row, source, row.argTypes)
-      const query = bind({ ...context, routine: { ...context.routine!, isKept: false } }, each)
+      const query = bindDefined({ ...context, routine: { ...context.routine!, isKept: false } }, each, isChecked)
       for (const relation of context.relationsUsed) used.add(relation)
       queries.push(query)
       if (i === nodes.length - 1) final = query
     })
-    if (!polymorphic)
+    if (!polymorphic && isChecked)
       bindRoutineResult(routineContext(session, row, source, row.argTypes), row, row.argTypes, row.returnType, final)
     return queries
   } catch (error) {
@@ -530,6 +532,17 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
       ...(inBody && error.code === '42P13' ? { context: `SQL function "${row.name}"` } : {}),
     }
     throw error
+  }
+}
+
+/** A dump has functions before the keys of ON CONFLICT, and before the triggers and rules that let a view be changed. */
+function bindDefined(b: BindContext, node: Node, isChecked: boolean): Query {
+  try {
+    return bind(b, node)
+  } catch (error) {
+    const mayCome = error instanceof SqlError && (error.code === '42P10' || (!isChecked && error.code === '55000'))
+    if (!mayCome) throw error
+    return bind({ ...b, mentions: [] }, node)
   }
 }
 

@@ -90,12 +90,12 @@ function refuseViewRuleName(table: RelationRow, name: string): void {
   if (name === '_RETURN') throw sqlError('42P17', `non-view rule for "${table.name}" must not be named "_RETURN"`)
 }
 
-/** That the rule leads to itself is the error of whoever meets it. */
+/** That the rule leads to itself, or needs a key, trigger or rule that is yet to come, is the error of whoever meets it. */
 async function bindSample(ddl: Ddl, statement: Node): Promise<void> {
   try {
     await bindLocked(ddl, (b) => bind(b, statement))
   } catch (error) {
-    if (!(error instanceof SqlError && error.code === '42P17')) throw error
+    if (!(error instanceof SqlError && ['42P17', '42P10', '55000'].includes(error.code))) throw error
   }
 }
 

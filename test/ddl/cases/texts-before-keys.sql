@@ -1,0 +1,40 @@
+-- A dump has functions and rules before the keys and triggers that they need.
+create table t (id int, n int);
+create function up(x int) returns void language sql begin atomic insert into t values (x, 1) on conflict (id) do update set n = t.n + 1; end;
+create table src (id int);
+create rule counts as on insert to src do also insert into t values (new.id, 1) on conflict (id) do update set n = t.n + 10;
+select up(1);
+alter table t rename to tally;
+create table t (id int primary key, n int);
+alter table tally add primary key (id);
+select up(1), up(1);
+insert into src values (1);
+table tally;
+table t;
+create view ids as select distinct id from t;
+create table more (id int);
+create rule copies as on insert to more do also insert into ids values (new.id);
+set check_function_bodies = off;
+create function add_id() returns void language sql begin atomic insert into ids values (7); end;
+create function short() returns setof t language sql begin atomic select id from t; end;
+reset check_function_bodies;
+create function keep() returns trigger language plpgsql as 'begin insert into t values (new.id, 0); return new; end';
+create trigger keep instead of insert on ids for each row execute function keep();
+select add_id();
+insert into more values (8);
+table t;
+-- A constraint that is named is followed, and stays.
+create table k (id int constraint one unique);
+create function add_k() returns void language sql begin atomic insert into k values (1) on conflict on constraint one do nothing; end;
+alter table k rename constraint one to "The one";
+select add_k(), add_k();
+alter table k drop constraint "The one";
+table k;
+-- A function in SQL does not take a view without rows for an empty one.
+create materialized view later as select 1 as x with no data;
+create function counted() returns bigint language sql stable as 'select count(*) from later';
+create function listed() returns setof int language sql stable as 'select x from later';
+do $$ begin perform counted(); exception when object_not_in_prerequisite_state then raise notice '%', sqlerrm; end $$;
+select * from listed();
+refresh materialized view later;
+select counted();
