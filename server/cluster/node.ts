@@ -109,6 +109,8 @@ export class Node implements Cluster {
   readonly confirm: Cluster['confirm']
   #distribution: Distribution | undefined
   #hasMetLeader = false
+  #hasStarted = false
+  #isToldOfRemoval = false
   #isCatchingUp = false
   /** To whom this node has last offered the lead. */
   #offeredTo: NodeId | undefined
@@ -138,6 +140,9 @@ export class Node implements Cluster {
       doubled: (by) => {
         if (this.#recovery.doubled(by)) mesh.setPeers(new Map())
       },
+      // A witness does not say so: the removed node may have the last rows.
+      wasRemoved: (node) => this.#group !== undefined && !this.#isWitness && this.#wasRemoved(node),
+      removed: () => this.#heardOfRemoval(),
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
       overtakes,
@@ -228,6 +233,7 @@ export class Node implements Cluster {
       await Promise.race([this.#group.readBarrier(), sleep(CATCH_UP_MS)]).catch(() => {
         if (!this.#state.isCopying) log.warn('no primary can be reached: answering with what this replica has')
       })
+    if (this.#isToldOfRemoval) return this.#retire()
     const { replication } = this.#options
     if (replication !== undefined && replication !== this.wantedPolicy)
       log.warn(
@@ -238,6 +244,8 @@ export class Node implements Cluster {
     do await this.#serving.reopen()
     while (this.#state.isCopying && !this.#state.isClosing)
     this.#recovery.tellLost()
+    this.#hasStarted = true
+    if (this.#isToldOfRemoval) this.#retire()
   }
 
   /** Whoever has added a node relies on it from when it is ready. */
@@ -276,6 +284,7 @@ export class Node implements Cluster {
       throw error
     }
     this.#serving.adopt(running)
+    this.#hasStarted = true
   }
 
   async #enter(founds: boolean, snapshot: Snapshot | undefined): Promise<void> {
@@ -470,11 +479,25 @@ export class Node implements Cluster {
     this.#group.transfer(next)
   }
 
-  /** A store that was pushed here is older than this node's coming: numbers only grow, and it knows none as high. */
   get #isRemoved(): boolean {
+    return !this.#isWitness && this.#wasRemoved(this.#self)
+  }
+
+  /** A store may be older than a node's coming: numbers only grow, and it then knows none as high. */
+  #wasRemoved(node: NodeId): boolean {
     const members = this.#group.progress()
-    if (this.#isWitness || members.has(this.#self)) return false
-    return this.#self <= Math.max(...members.keys(), this.#roster.agreement.lastRemoved)
+    return !members.has(node) && node <= Math.max(...members.keys(), this.#roster.agreement.lastRemoved)
+  }
+
+  /** From a member. One that knew it when it was started goes on, and so does one that has a primary, which was promoted by force. */
+  #heardOfRemoval(): void {
+    const { leader } = this.#group
+    if (this.#isToldOfRemoval || this.#isWitness || this.#isRemoved) return
+    if (leader !== undefined && this.#roster.isThere(leader)) return
+    // A former primary may have the only copy of its last commits.
+    if (this.#roster.isOnlyVoter) this.#options.log.warn(`${REMOVED}: it answers with what it had then`)
+    else this.#isToldOfRemoval = true
+    if (this.#isToldOfRemoval && this.#hasStarted) this.#retire()
   }
 
   /** What it has will never be brought up to date. */
