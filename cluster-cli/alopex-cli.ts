@@ -134,7 +134,9 @@ function commands(): Command {
       const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
       await warnIfMixed(archive, taken.name)
-      if (server.keep !== undefined) {
+      if (taken.mayLackCommits)
+        warn(`${ofLacking(taken.name)}${server.keep === undefined ? '' : '. Older backups stay'}`)
+      else if (server.keep !== undefined) {
         const gone = await keepNewest(archive, taken.name, before, server.keep, warn)
         if (gone > 0) say(`${gone} older ${gone === 1 ? 'backup was' : 'backups were'} taken away`)
       }
@@ -191,7 +193,10 @@ function commands(): Command {
         say(`${data} is as the store was at ${at} (backup ${name}, and the changes after it). ${start}`)
         return
       }
-      if (options.backup === undefined) await warnIfMixed(archive, (await archive.read()).name)
+      const chosen = await archive.read(options.backup)
+      if (options.backup === undefined) await warnIfMixed(archive, chosen.name)
+      if (chosen.backup.mayLackCommits === true)
+        warn(`${ofLacking(chosen.name)}. An older one may have more: list, and -b`)
       const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
       say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
       if (options.backup === undefined)
@@ -208,11 +213,11 @@ function commands(): Command {
       for (const listed of sources.flat().sort(byName)) {
         const {
           name,
-          backup: { files, server },
+          backup: { files, server, mayLackCommits },
         } = listed
         const whose = sources.length > 1 ? `  ${showSource(sources.find((each) => each.includes(listed))!)}` : ''
         say(
-          `${name}  ${size(files.reduce((sum, file) => sum + file.bytes, 0)).padStart(9)}  ${server.split(' on ')[0]}${whose}`,
+          `${name}  ${size(files.reduce((sum, file) => sum + file.bytes, 0)).padStart(9)}  ${server.split(' on ')[0]}${whose}${mayLackCommits === true ? '  may lack commits' : ''}`,
         )
       }
       if (unreadable.length > 0) throw new BackupError(unreadable.join('\n'))
@@ -350,6 +355,9 @@ const connectionOf = (server: Server, database = server.dbname ?? process.env.PG
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${line}\n`)
+
+const ofLacking = (name: string): string =>
+  `backup ${name} may lack commits: it is of a replica that reached no primary`
 
 async function warnIfMixed(archive: Archive, name: string): Promise<void> {
   const mixed = await ofMixedFolder(archive, name)

@@ -45,6 +45,8 @@ export interface Backup {
   readonly upTo?: number
   /** When the checkpoint was complete, by the command's clock. Older backups do not say. */
   readonly readyMs?: number
+  /** It is of a replica that reached no primary. */
+  readonly mayLackCommits?: true
   readonly files: readonly StoredFile[]
 }
 

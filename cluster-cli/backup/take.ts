@@ -18,6 +18,7 @@ export interface Taken {
   readonly bytes: number
   /** What had to be copied: the rest was there. */
   readonly copiedBytes: number
+  readonly mayLackCommits: boolean
 }
 
 interface Offered {
@@ -58,6 +59,7 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
   const version = await client.query<{ version: string }>('select version()')
   const cluster = await clusterOf(client)
   const taken = new Date().toISOString()
+  const mayLackCommits = !(await hasCaughtUp(client))
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
   const readyMs = Date.now()
   const { store, after, up_to: upTo } = offered.rows[0]!
@@ -88,8 +90,35 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
     if (!(await archive.has(file)))
       throw new BackupError(`${file.name} was taken out of ${archive.folder} meanwhile: run the backup again`)
   const source = { store, ...(cluster !== undefined && { cluster }), address: `${client.host}:${client.port}` }
-  const name = await archive.write({ taken, server: version.rows[0]!.version, ...source, after, upTo, readyMs, files })
-  return { name, store, files: files.length, bytes: files.reduce((sum, file) => sum + file.bytes, 0), copiedBytes }
+  const name = await archive.write({
+    taken,
+    server: version.rows[0]!.version,
+    ...source,
+    after,
+    upTo,
+    readyMs,
+    ...(mayLackCommits && { mayLackCommits }),
+    files,
+  })
+  return {
+    name,
+    store,
+    files: files.length,
+    bytes: files.reduce((sum, file) => sum + file.bytes, 0),
+    copiedBytes,
+    mayLackCommits,
+  }
+}
+
+/** A replica gets all that was committed until now. False: it reaches no primary, and may be the last copy that there is. */
+async function hasCaughtUp(client: pg.Client): Promise<boolean> {
+  try {
+    await client.query('set local alopex.max_staleness = 0; select from pg_catalog.pg_database limit 1')
+    return true
+  } catch (error) {
+    if (error instanceof pg.DatabaseError && error.code === '57P03' && error.severity !== 'FATAL') return false
+    throw error
+  }
 }
 
 /** undefined: the server is on its own, or does not tell this role. */

@@ -1,0 +1,41 @@
+/** A replica that was away does not pass for a current one: neither in a backup, nor after it was removed. */
+import { dirname, join } from 'node:path'
+import { expect, test } from 'vitest'
+import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { cli } from '../support/doors.ts'
+
+test('its backup says what it is, and a member tells it of its removal', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('primary', '--mode', 'primary')
+  const replica = await start(
+    'replica',
+    '--mode',
+    'read-replica',
+    ...following(primary),
+    '-c',
+    'alopex.cluster_timeout=3s',
+  )
+  // Without replicas the primary would listen for no nodes.
+  const other = await start('other', '--mode', 'read-replica', ...following(primary))
+  const backups = join(dirname(primary.folder), 'backups')
+  const archive = new Archive(backups)
+  await replica.kill()
+  await ask(primary, 'create table t as select 1')
+  await ask(primary, "select alopex_node_remove('replica')")
+  expect(await cli(primary, 'backup', backups)).toMatchObject({ code: 0, err: '' })
+  await Promise.all([primary.kill(), other.kill()])
+
+  await replica.start()
+  const taken = await cli(replica, 'backup', backups, '--keep', '1')
+  expect(taken).toMatchObject({ code: 0, err: expect.stringMatching(/may lack commits.*Older backups stay/) })
+  expect(await archive.names()).toHaveLength(2)
+  expect((await archive.read()).backup.mayLackCommits).toBe(true)
+
+  const refusal = () => ask(replica, 'select').catch(String)
+  await primary.start()
+  await expect.poll(refusal).toContain('was removed')
+  await replica.kill()
+  await replica.start()
+  expect(await refusal()).toContain('was removed')
+})
