@@ -8,7 +8,7 @@ import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-
 import { OBJECTS, ROUTINES, TYPES } from './definitions.ts'
 
 export const leftByMigration = (client: pg.ClientBase): Promise<readonly string[]> =>
-  found(client, notCarried(MIGRATED))
+  found(client, { ...notCarried(MIGRATED), ...NOT_MIGRATED })
 export const leftByExport = (client: pg.ClientBase): Promise<readonly string[]> =>
   found(client, { ...notCarried(EXPORTED), ...NOT_EXPORTED })
 
@@ -62,6 +62,11 @@ const notCarried = (by: string) => ({
     WHERE setconfig::text !~ '^{((alopex.moved_to|alopex_migration.stopped_for)=[^,]*,?)+}$'
     AND setdatabase IN (0, (SELECT oid FROM pg_database WHERE datname = current_database()))`,
 })
+
+const NOT_MIGRATED = {
+  'comments on the database or on roles': `pg_shdescription WHERE objoid >= 16384
+    AND (classoid = 'pg_authid'::regclass OR objoid = (SELECT oid FROM pg_database WHERE datname = current_database()))`,
+}
 
 /** What is imported belongs to whoever imports it. */
 const NOT_EXPORTED = {

@@ -16,7 +16,7 @@ import { databaseRights, isEmpty } from './definitions.ts'
 import { takeGate } from './gate.ts'
 import { Migration, openSource, type Route } from './migration.ts'
 import { requireOwnSchemas } from './own-schemas.ts'
-import { copyRoles } from './roles.ts'
+import { copyRoles, raisedRoles } from './roles.ts'
 
 const RETRY_MS = 1000
 /** Writes are stopped when catching up takes no longer and has ceased to get quicker, or has been tried so often. */
@@ -113,8 +113,8 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
   const target = await connections.open(server)
   const [isSuperuser] = await column(target, 'SHOW is_superuser')
   if (isSuperuser !== 'on') throw new Error('it takes a superuser of the target: triggers have to be kept from firing')
-  const made = await copyRoles(client, target)
-  if (made !== undefined) plan.say(made)
+  for (const line of [await copyRoles(client, target), await raisedRoles(client, target)])
+    if (line !== undefined) plan.say(line)
   const there = await column(target, 'SELECT datname FROM pg_database')
   for (const name of names.filter((each) => !there.includes(each))) {
     const text = 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = $1'

@@ -36,3 +36,11 @@ export async function copyRoles(source: pg.ClientBase, target: pg.ClientBase): P
   await target.query('COMMIT')
   return `made the roles ${names.join(', ')}${seesPasswords ? '' : ', without their passwords, which only a superuser may read'}`
 }
+
+/** For people: roles that both servers have, and whose clients would be superusers only at the target. undefined: none. */
+export async function raisedRoles(source: pg.ClientBase, target: pg.ClientBase): Promise<string | undefined> {
+  const superusers = await column(target, 'SELECT rolname FROM pg_roles WHERE rolsuper')
+  const text = 'SELECT rolname FROM pg_roles WHERE NOT rolsuper AND rolname = ANY ($1) ORDER BY 1'
+  const names = await column(source, text, [superusers])
+  return names.length === 0 ? undefined : `superusers at the target, but not at the source: ${names.join(', ')}`
+}
