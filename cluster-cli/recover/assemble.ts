@@ -39,6 +39,8 @@ export interface Recovered {
 }
 
 const PAGE_ROWS = 4096
+/** Rows may bear transaction numbers above the mark of an old system range. So many are passed over. */
+const LOST_NUMBERS = 2 ** 24
 
 /** `finish`: what else is done in the store before it is moved into `target`, an empty folder. */
 export async function assemble(
@@ -106,6 +108,8 @@ async function fill(base: Survivor, survivors: readonly Survivor[]): Promise<rea
   // The system range may be older than the rows of another.
   const clock = engine.getRaw('state', clockKeyOf(SYSTEM_RANGE)) ?? Buffer.alloc(16)
   clock.writeDoubleLE(Math.max(clock.readDoubleLE(), ...ranges.map(({ newest }) => newest)))
+  if (ranges.some(({ entry, isComplete }) => entry.id === SYSTEM_RANGE && !isComplete))
+    clock.writeDoubleLE(clock.readDoubleLE(8) + LOST_NUMBERS, 8)
   batch.putRaw('state', clockKeyOf(SYSTEM_RANGE), clock)
   await engine.write(batch, 'synced')
   await finishCommits(engine, systemClock)

@@ -197,6 +197,7 @@ test('the folders that are left are recovered, and none passes for the whole', S
   const half = await opened('half')
   const byIndex = 'select count(*)::int, min(id) from items where account = 7'
   expect(await ask(half, byIndex)).toEqual([[15, 1507]])
+  expect(await ask(half, 'select txid_current() > 2 ^ 24')).toEqual([[true]])
 
   cpSync(join(folder, 'node5'), join(folder, 'part'), { recursive: true })
   rmSync(join(folder, 'part', 'node.json'))
