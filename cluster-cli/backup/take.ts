@@ -110,13 +110,14 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
   }
 }
 
-/** A replica gets all that was committed until now. False: it reaches no primary, and may be the last copy that there is. */
+/** A replica gets all that was committed until now. False: it reaches no primary, or has no room; it may still be the last copy that there is. */
 async function hasCaughtUp(client: pg.Client): Promise<boolean> {
   try {
-    await client.query('set local alopex.max_staleness = 0; select from pg_catalog.pg_database limit 1')
+    await client.query('set local alopex.max_staleness = 0; select 1')
     return true
   } catch (error) {
-    if (error instanceof pg.DatabaseError && error.code === '57P03' && error.severity !== 'FATAL') return false
+    if (error instanceof pg.DatabaseError && /^(?:57P03|53|58)/.test(error.code ?? '') && error.severity !== 'FATAL')
+      return false
     throw error
   }
 }
