@@ -177,6 +177,10 @@ export class Group {
   get term(): number {
     return this.#raft.term
   }
+  /** For election in that term: it may have led. */
+  get hasStood(): boolean {
+    return this.#raft.votedFor === this.#options.id
+  }
   /** Of two logs, the one of the later term is the newer one; in one term, the longer. */
   get last(): Position {
     return this.#raft.log.last

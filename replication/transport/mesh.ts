@@ -63,10 +63,10 @@ export interface MeshOptions {
   lost(node: NodeId): void
   /** That node is in touch with another process that has this one's number. */
   doubled?(by: NodeId): void
-  /** Nobody dials a node that was removed while it was away: the greeting is all that can tell it. */
-  wasRemoved?(node: NodeId): boolean
-  /** That node says so of this one. */
-  removed?(by: NodeId): void
+  /** The number of the history in which that node was removed, if it was. Nobody dials it then: only the greeting can tell it. */
+  removedIn?(node: NodeId): number | undefined
+  /** Another node says so of this one. */
+  removed?(history: number): void
   /** For those who wait for answers, which come back the way that the question went. */
   readonly answers?: {
     received(message: unknown, from: NodeId): void
@@ -92,7 +92,7 @@ interface Hello {
 /** What a listener says before its signs of life. */
 interface Greeting extends Partial<Pick<Hello, 'nonce' | 'proof' | 'version' | 'instance'>> {
   readonly isDouble?: true
-  readonly isRemoved?: true
+  readonly removedIn?: number
 }
 
 /** A connection that another node has made. */
@@ -316,7 +316,8 @@ export class Mesh {
         heard.bytesAt = performance.now()
         heard.ignoredSince = undefined
       })
-      write(socket, this.#options.wasRemoved?.(from) === true ? { ...greeting, isRemoved: true } : greeting)
+      const removedIn = this.#options.removedIn?.(from)
+      write(socket, removedIn === undefined ? greeting : { ...greeting, removedIn })
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
       const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)
@@ -393,7 +394,7 @@ class Peer {
         else answers.received(value, this.#node)
         return
       }
-      const { nonce, proof, version, instance, isDouble, isRemoved } = value as Greeting
+      const { nonce, proof, version, instance, isDouble, removedIn } = value as Greeting
       if (nonce !== undefined) {
         const answer = proofOf(secret, `${nonce} ${self}`)
         const hello = { protocol: PROTOCOL, cluster, from: self, nonce: own, proof: answer, version: VERSION }
@@ -413,7 +414,7 @@ class Peer {
         reader.frameBytesMax = FRAME_BYTES_MAX
         this.#dialler.mayHaveLost()
         answers?.connected(this.#node, true)
-        if (isRemoved === true) this.#dialler.options.removed?.(this.#node)
+        if (removedIn !== undefined) this.#dialler.options.removed?.(removedIn)
       }
     })
     // Counted, not timed: when this node itself was held up, the other's signs of life are still unread.

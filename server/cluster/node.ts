@@ -141,8 +141,9 @@ export class Node implements Cluster {
         if (this.#recovery.doubled(by)) mesh.setPeers(new Map())
       },
       // A witness does not say so: the removed node may have the last rows.
-      wasRemoved: (node) => this.#group !== undefined && !this.#isWitness && this.#wasRemoved(node),
-      removed: () => this.#heardOfRemoval(),
+      removedIn: (node) =>
+        this.#group !== undefined && !this.#isWitness && this.#wasRemoved(node) ? this.#promotions.current : undefined,
+      removed: (promotion) => this.#heardOfRemoval(promotion),
       // It listens a moment before it has a group: what comes then is as good as lost on the way.
       received: (message, from) => this.#group && this.#post.receive(message as Received, from),
       overtakes,
@@ -489,13 +490,14 @@ export class Node implements Cluster {
     return !members.has(node) && node <= Math.max(...members.keys(), this.#roster.agreement.lastRemoved)
   }
 
-  /** From a member. One that knew it when it was started goes on, and so does one that has a primary, which was promoted by force. */
-  #heardOfRemoval(): void {
-    const { leader } = this.#group
-    if (this.#isToldOfRemoval || this.#isWitness || this.#isRemoved) return
+  /** From a member. One that knew it when it was started goes on, and so does one that was promoted by force since, or has a primary. */
+  #heardOfRemoval(promotion: number): void {
+    const { leader, hasStood } = this.#group
+    if (this.#isToldOfRemoval || this.#isWitness || this.#isRemoved || promotion < this.#promotions.current) return
     if (leader !== undefined && this.#roster.isThere(leader)) return
     // A former primary may have the only copy of its last commits.
-    if (this.#roster.isOnlyVoter) this.#options.log.warn(`${REMOVED}: it answers with what it had then`)
+    if (hasStood && !this.#roster.agreement.isDistributed)
+      this.#options.log.warn(`${REMOVED}: it answers with what it had then`)
     else this.#isToldOfRemoval = true
     if (this.#isToldOfRemoval && this.#hasStarted) this.#retire()
   }

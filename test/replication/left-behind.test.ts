@@ -2,7 +2,7 @@
 import { dirname, join } from 'node:path'
 import { expect, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
-import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
 
 test('its backup says what it is, and a member tells it of its removal', { timeout: LIMIT_MS }, async () => {
@@ -38,4 +38,37 @@ test('its backup says what it is, and a member tells it of its removal', { timeo
   await replica.kill()
   await replica.start()
   expect(await refusal()).toContain('was removed')
+})
+
+async function three() {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary')
+  await ask(a, 'create table t as select 1')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const c = await start('c', '--mode', 'replica', ...following(a))
+  await untilAnswer(a, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  return { a, b, c }
+}
+
+test('the last primary still shows what it had', { timeout: LIMIT_MS }, async () => {
+  const { a, b, c } = await three()
+  await a.kill()
+  await ask(await primaryOf([b, c]), "select alopex_node_remove('a')")
+  await a.start()
+  await expect.poll(() => a.said).toContain('it answers with what it had then')
+  expect(await ask(a, 'table t')).toEqual([[1]])
+})
+
+test('a removal in an earlier history does not count', { timeout: LIMIT_MS }, async () => {
+  const { a, b, c } = await three()
+  await c.kill()
+  await ask(a, "select alopex_node_remove('c')")
+  await Promise.all([a.kill(), b.kill()])
+  await c.start()
+  expect(await cli(c, 'replication', 'promote', '--force')).toMatchObject({ code: 0 })
+  await c.kill()
+  await a.start()
+  await c.start()
+  expect(await ask(c, 'table t')).toEqual([[1]])
+  expect(c.said).not.toContain('was removed')
 })
