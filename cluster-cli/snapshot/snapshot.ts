@@ -34,7 +34,10 @@ export async function createSnapshot({
   try {
     const archive = new Archive(join(folder, 'backup'))
     if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
-    else await withProgress((progress) => takeBackup(archive, from, progress))
+    else if ((await withProgress((progress) => takeBackup(archive, from, progress))).mayLackCommits)
+      process.stderr.write(
+        'alopex-cli: the snapshot may lack commits: this replica could not catch up with its primary\n',
+      )
     await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
     await rm(archive.folder, { recursive: true })
     const made = await withProgress((progress) =>
