@@ -79,14 +79,13 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
     case 'key':
       return put(tokens.slice(first + 2).find(isName), whole)
     case 'operator': {
-      if (now.schema === undefined) return undefined
       if (spelled(tokens[first]!) === 'operator')
         return put(
           tokens.slice(first).find((token) => token.text === ')'),
           inSchema(now),
           was.at,
         )
-      return OWN_PRECEDENCE.has(was.name) || !text.startsWith(was.name, was.at)
+      return now.schema === undefined || OWN_PRECEDENCE.has(was.name) || !text.startsWith(was.name, was.at)
         ? undefined
         : { from: was.at, to: was.at + was.name.length, text: ` ${inSchema(now)} ` }
     }
@@ -104,7 +103,7 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
   }
 }
 
-const inSchema = ({ schema, name }: Name): string => `OPERATOR(${quoteIdentifier(schema!)}.${name})`
+const inSchema = ({ schema = 'pg_catalog', name }: Name): string => `OPERATOR(${quoteIdentifier(schema)}.${name})`
 /** How far a right operand's end is looked for. */
 const OPERAND_TOKENS_MAX = 64
 

@@ -59,10 +59,12 @@ set search_path = '';
 do $$ declare made text := pg_get_functiondef('public.f'::regproc); begin drop function public.f; execute made; end $$;
 alter schema ext rename to extensions;
 select public.f('BOB');
+alter extension citext set schema pg_catalog;
+select public.f('bob');
 select name, n from public.people order by 1;
 `)
   expect(text).not.toContain('ERROR')
-  expect(text).toContain('Al|0\nBob|1')
+  expect(text).toContain('Al|0\nBob|2')
 })
 
 test('an operand that would bind otherwise gets parentheses', async () => {

@@ -86,6 +86,14 @@ test('a superuser alters predefined roles, and gives pg_database_owner members',
   expect(answer).not.toContain('ERROR')
 })
 
+test("a field that other tables' keys and defaults read may get longer, and no other type", async () => {
+  await db.ask(`CREATE TYPE ty AS (x varchar(5));
+    CREATE FUNCTION f(int) RETURNS ty IMMUTABLE LANGUAGE plpgsql AS $$ BEGIN RETURN ROW($1::text)::ty; END $$;
+    CREATE TABLE p (a int) PARTITION BY LIST (((f(a)).x)); CREATE TABLE d (x text DEFAULT (f(1)).x)`)
+  expect(await db.ask('ALTER TYPE ty ALTER ATTRIBUTE x TYPE varchar(10)')).toBe('ALTER TYPE')
+  expect(await db.ask('ALTER TYPE ty ALTER ATTRIBUTE x TYPE int')).toContain('used by a partition key')
+})
+
 const WHOLE_ROWS = `CREATE TABLE p (a int, b int) PARTITION BY LIST (a);
   CREATE FUNCTION is_good(p) RETURNS boolean IMMUTABLE LANGUAGE sql AS 'SELECT $1.b > 0'`
 

@@ -132,9 +132,11 @@ async function lockFieldReaders(
   for (const table of family)
     for (const { from, to } of dependents.get(`${CLASS.relation} ${table.oid}`) ?? []) {
       const column = table.columns[to.sub - 1]
-      if (!commands.some(({ name }) => name === column?.name)) continue
+      const command = commands.find(({ name }) => name === column?.name)
+      if (command === undefined) continue
       const relation = from.classOid === CLASS.relation ? ddl.editor.relation(from.object) : undefined
-      if (relation?.partitioning !== undefined && relation.oid !== table.oid)
+      const isKeyed = relation?.partitioning !== undefined && relation.oid !== table.oid
+      if (isKeyed && !readsAlike(column!, retyping(ddl, table, command).target))
         throw sqlError('0A000', 'cannot alter type of a column used by a partition key', {
           detail: `${describe(ddl, from.classOid, from.object)} depends on column "${column!.name}"`,
         })
@@ -145,6 +147,10 @@ async function lockFieldReaders(
   for (const oid of readers.keys()) await lockRelation(ddl, oid, 'access-exclusive')
   return readers
 }
+
+/** Only its length or scale changes: what was bound to it stays right. */
+const readsAlike = (column: ColumnRow, target: Retyping['target']): boolean =>
+  column.type === target.type && column.collation === target.collation
 
 async function followFields(ddl: Ddl, table: RelationRow, parts: ReadonlySet<Oid>): Promise<void> {
   const checks = table.constraints.filter(({ oid, check }) => parts.has(oid) && check !== undefined)
@@ -207,7 +213,7 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
 /** In the catalog: the column and its default. */
 function changeType(ddl: Ddl, table: RelationRow, number: number, target: Retyping['target']): void {
   const column = table.columns[number - 1]!
-  forbidDependents(ddl, table, column)
+  forbidDependents(ddl, table, column, target)
   refuseRowUses(ddl, table)
   refuseKeptRows(ddl, table, column, target.type)
   if (table.kind === 'c') {
@@ -394,7 +400,7 @@ const FIXED_USES: ReadonlyMap<Oid, string> = new Map([
 ])
 
 /** 0A000 for what cannot follow: views, generated columns, and the like that were bound to the old type. */
-function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void {
+function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow, target: Retyping['target']): void {
   const graph = dependencyGraph(ddl)
   for (const edge of graph.dependents.get(`${CLASS.relation} ${table.oid}`) ?? []) {
     if (edge.to.sub !== column.number) continue
@@ -407,7 +413,8 @@ function forbidDependents(ddl: Ddl, table: RelationRow, column: ColumnRow): void
     }
     if (from.classOid === CLASS.attrdef) {
       const at = graph.defaults.get(from.object)
-      if (at === undefined || (at.object === table.oid && at.sub === column.number)) continue
+      if (at === undefined || (at.object === table.oid ? at.sub === column.number : readsAlike(column, target)))
+        continue
       throw sqlError('0A000', 'cannot alter type of a column used by a generated column', {
         detail: `Column "${column.name}" is used by generated column "${current(ddl, at.object).columns[at.sub - 1]!.name}".`,
       })
