@@ -183,6 +183,11 @@ export class Link {
     }
   }
 
+  /** On a replica. Rejects when no primary answers. */
+  untilWritesAreHere(): Promise<void> | undefined {
+    return this.#connection.session?.passage?.untilToldIsHere()
+  }
+
   renew(): boolean {
     return !this.#isOver && this.#awaited === undefined && this.#connection.renew()
   }

@@ -2,6 +2,8 @@
  * Sessions for requests. Every request finds one that is like new: a session serves the next request of the same role, database
  * and address only if nothing was left behind in it (`Session.renew`), and otherwise ends. It waits only a moment for that one,
  * because meanwhile it counts against the connection limits and keeps its database from being dropped.
+ *
+ * A replica's session reads what it has written through the primary. The next request has another one, so it waits for that here.
  */
 import { FEATURE } from '../../sql/catalog/own-routines/owners.ts'
 import type { ConnectOptions } from '../../sql/session/session.ts'
@@ -61,12 +63,16 @@ const keyOf = onceEach(
     `${user}\0${database}\0${address}\0${application}\0${encryption?.cipher}\0${JSON.stringify(settings)}`,
 )
 
+const clientOf = ({ user, database, address }: Caller): string => `${user}\0${database}\0${address}`
+
 export class Pool {
   readonly #listener: Listener
   /** Given back since the last sweep, and before it. */
   #young = new Map<string, Link[]>()
   #old = new Map<string, Link[]>()
   #timer: NodeJS.Timeout | undefined
+  /** By client: its last write is on its way from the primary. */
+  readonly #arriving = new Map<string, Promise<void>>()
 
   constructor(listener: Listener) {
     this.#listener = listener
@@ -74,13 +80,26 @@ export class Pool {
 
   /** What `work` leaves open is rolled back. */
   async use<T>(caller: Caller, work: (link: Link) => Promise<T>): Promise<T> {
+    if (this.#arriving.size > 0) await this.#arriving.get(clientOf(caller))
     const key = keyOf(caller)
     const link = fitOf(this.#young.get(key)) ?? fitOf(this.#old.get(key)) ?? (await this.#open(caller))
     try {
       return await work(link)
     } finally {
+      this.#expectWrites(caller, link)
       this.#giveBack(key, link)
     }
+  }
+
+  #expectWrites(caller: Caller, link: Link): void {
+    const writes = link.untilWritesAreHere()
+    if (writes === undefined) return
+    const client = clientOf(caller)
+    // Without a primary a replica shows what it has, as it does to any new session.
+    const arriving = Promise.allSettled([writes]).then(() => {
+      if (this.#arriving.get(client) === arriving) this.#arriving.delete(client)
+    })
+    this.#arriving.set(client, arriving)
   }
 
   async #open(caller: Caller): Promise<Link> {

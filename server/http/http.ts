@@ -4,8 +4,7 @@
  *     front.ts → guard.ts → doors/admission.ts → the body, by the route's schema → its `answer` → doors/link.ts
  */
 import { once } from 'node:events'
-import { type IncomingMessage, STATUS_CODES } from 'node:http'
-import type { Duplex } from 'node:stream'
+import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import { type FastifyError, type FastifyInstance, type FastifyReply, type FastifyRequest, fastify } from 'fastify'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
@@ -27,6 +26,7 @@ import { KEEP_ALIVE_MS, repeatOf } from './repeats.ts'
 import { type Call, JSON_HEADERS, type Route } from './route.ts'
 import { SAGA_ROUTES } from './sagas.ts'
 import { TABLE_ROUTES } from './tables.ts'
+import { noteOwed, refuseUnread } from './unread.ts'
 
 const BODY_BYTES_MAX = 16 * 2 ** 20
 /** For a whole request to arrive. */
@@ -90,6 +90,7 @@ export async function openHttp(house: House): Promise<Welcome> {
   })
   app.server.on('request', (request, response) => {
     const { socket } = request
+    noteOwed(socket, response)
     if (socket instanceof Front)
       response.once('finish', () => {
         const head = socket.answered(request, response)
@@ -183,22 +184,4 @@ function ofFastify({ code, statusCode = 500, message, name }: FastifyError): Sql
     return sqlError('54000', `a body can have ${BODY_BYTES_MAX >> 20} MB at most`)
   if (statusCode === 415) return new HttpError(415, '22023', 'the body must have Content-Type: application/json')
   return statusCode < 500 && name !== 'SqlError' ? new HttpError(statusCode, '08P01', message) : undefined
-}
-
-/** What Node's parser could not read has no request to be answered through. */
-function refuseUnread({ code, message }: { readonly code?: string; readonly message: string }, socket: Duplex): void {
-  const error = unread(code, message)
-  const body = errorJson(error)
-  const head = `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}\r\ncontent-type: ${JSON_HEADERS['content-type']}`
-  if (socket.writable && code !== 'ECONNRESET')
-    socket.write(`${head}\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`)
-  socket.destroy()
-}
-
-function unread(code: string | undefined, message: string): HttpError {
-  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, '57014', 'the request has not arrived in time')
-  if (code === 'HPE_HEADER_OVERFLOW') return new HttpError(431, '54000', 'the URL and the headers are too long')
-  const hint = 'In a URL, spaces and what is not ASCII are escaped: é is %C3%A9. curl does so with --url-query.'
-  const isOfUrl = code === 'HPE_INVALID_URL' || code === 'HPE_INVALID_CONSTANT'
-  return new HttpError(400, '08P01', `the request is not HTTP/1.1: ${message}`, isOfUrl ? hint : undefined)
 }

@@ -84,6 +84,8 @@ export async function parametersOf(
 
 const isJson = (type: Pick<TypeName, 'oid'> | undefined): boolean => type?.oid === OID.json || type?.oid === OID.jsonb
 
+const isVector = ({ oid }: Pick<TypeName, 'oid'>): boolean => oid === OID.vector || oid === OID.halfvec
+
 function scalarText(value: unknown): string {
   if (typeof value !== 'string') return printJson(value)
   return value.startsWith(MARK) ? value.slice(MARK.length) : wellFormed(value)
@@ -92,7 +94,7 @@ function scalarText(value: unknown): string {
 function arrayText(values: readonly unknown[], element: NonNullable<TypeName['element']>): string {
   const items = values.map((value) => {
     if (value === null) return 'NULL'
-    if (Array.isArray(value) && !isJson(element) && element.oid !== OID.vector) return arrayText(value, element)
+    if (Array.isArray(value) && !isJson(element) && !isVector(element)) return arrayText(value, element)
     return `"${(isJson(element) ? printJson(value) : scalarText(value)).replace(/["\\]/g, '\\$&')}"`
   })
   return `{${items.join(element.delimiter)}}`

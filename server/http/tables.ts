@@ -103,8 +103,10 @@ const answering = (write: typeof select): Route['answer'] =>
       if (write === insert) call.reply.code(201)
       return await answerRows(link, call, sql, [...typed, ...values.texts])
     } catch (error) {
+      // One without a position comes from a trigger or a function, and is about another table.
+      if (!(error instanceof SqlError) || error.fields.position === undefined) throw error
       // The client has never seen the statement.
-      if (error instanceof SqlError) error.fields = { ...error.fields, position: undefined }
+      error.fields = { ...error.fields, position: undefined }
       throw notFound(error)
     }
   })

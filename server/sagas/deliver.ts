@@ -82,7 +82,7 @@ function post({ url, database, token, is_vouched }: Target, record: object): Pro
 function deliveryOf(status: number, text: string): Delivery {
   const hash = /^\{"record_hash":"([0-9a-f]{64})"\}$/.exec(text)?.[1]
   if (status === 200 && hash !== undefined) return { kind: 'written', hash }
-  const message = /^\{"error":\{"code":"\w{5}","message":"((?:[^"\\\0]|\\.){0,500})/
+  const message = /^\{"error":\{"code":"\w{5}","message":"((?:[^"\\\0]|\\[^\0]){0,500})/
     .exec(text)?.[1]
     ?.replace(/\\(["\\])/g, '$1')
   const why = message ?? (status < 300 ? 'it gave no record_hash, as a ledger would' : undefined)

@@ -3,7 +3,7 @@ import { request } from 'node:http'
 import { expect, onTestFinished, test } from 'vitest'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
-import { cli, http, sql, urlOf } from '../support/doors.ts'
+import { cli, http, sendAhead, sql, urlOf } from '../support/doors.ts'
 import { grpcClient, rowsOf } from '../support/grpc.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -24,6 +24,13 @@ test('every node takes writes, before a failover and after it', { timeout: LIMIT
     ])
     expect((await http(second, 'PUT /kv?key=a', String(i))).json).toMatchObject({ ok: true })
     expect((await http(second, 'GET /kv?key=a')).json.value).toBe(String(i))
+  }
+  for (let i = 0; i < 10; i++) {
+    const answers = await sendAhead(second, [
+      `PUT /kv?key=ahead${i} HTTP/1.1\r\nHost: localhost\r\nContent-Length: 1\r\n\r\nv`,
+      `GET /kv?key=ahead${i} HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n`,
+    ])
+    expect(answers).toEqual([200, 200])
   }
   expect((await query(second, 'select lastval()')).json.error.code).toBe('55000')
   expect((await query(second, 'insert into t (a) values (1 / 0)')).json.error.code).toBe('22012')

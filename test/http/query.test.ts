@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { http, program, sql, urlOf } from '../support/doors.ts'
+import { http, program, sendAhead, sql, urlOf } from '../support/doors.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
 let server: TestServer
@@ -356,4 +356,34 @@ test('a negative zero keeps its sign', async () => {
   expect((await http(server, 'POST /v1/query', body, JSON_BODY)).json).toMatchObject({
     rows: [{ a: '-0', b: '{-0}', c: 0 }],
   })
+})
+
+test('a request that cannot be read is refused behind the answers that are owed', async () => {
+  await sql(server, 'create table owed (n int)')
+  const body = JSON.stringify({ sql: 'insert into owed select 1 from pg_sleep(0.05)' })
+  const head = 'POST /v1/query HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n'
+  const insert = `${head}Content-Length: ${body.length}\r\n\r\n${body}`
+  for (const broken of ['GET /kv?key=é HTTP/1.1\r\n\r\n', `${head}Transfer-Encoding: chunked\r\n\r\nno length\r\n`]) {
+    expect(await sendAhead(server, [insert, insert, broken])).toEqual([200, 200, 400])
+    expect(await sendAhead(server, [broken])).toEqual([400])
+  }
+  expect(await sql(server, 'table owed')).toHaveLength(4)
+})
+
+test('404 is for the table of the URL, not for one that its trigger misses', async () => {
+  await sql(
+    server,
+    `create table misled (n int); create function misses() returns trigger language plpgsql as 'begin delete from nowhere; end';
+     create trigger misses before insert on misled execute function misses()`,
+  )
+  const statusOf = async (table: string) => (await http(server, `POST /v1/tables/${table}`, { n: 1 })).status
+  expect([await statusOf('misled'), await statusOf('nowhere'), await statusOf('no.where')]).toEqual([400, 404, 404])
+})
+
+test('lists become arrays of halfvec, and NULL is where a scan of keys begins', async () => {
+  expect(await value('select $1::halfvec[]', [[[1, 2]]])).toEqual([[1, 2]])
+  await http(server, 'PUT /kv?key=k1', 'v')
+  expect(
+    await sql(server, "select key from alopex.kv_scan('k', null) union all select key from alopex.kv_scan(null, null)"),
+  ).toEqual([['k1'], ['k1']])
 })

@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process'
 import { type IncomingHttpHeaders, request } from 'node:http'
 import { type RequestOptions, request as secureRequest } from 'node:https'
+import { connect } from 'node:net'
 import pg from 'pg'
 import type { TestServer } from './server.ts'
 
@@ -55,6 +56,16 @@ export function http(
     })
     sent.on('error', reject).end(isRaw ? body : JSON.stringify(body))
   })
+}
+
+/** The statuses of the answers, until the server closes the connection. */
+export async function sendAhead(server: TestServer, requests: readonly string[]): Promise<number[]> {
+  const [host, port] = doorOf(server, 'HTTP').split(':')
+  const socket = connect(Number(port), host!)
+  socket.write(requests.join(''))
+  let answers = ''
+  for await (const chunk of socket) answers += chunk
+  return Array.from(answers.matchAll(/HTTP\/1\.1 (\d{3}) /g), ([, status]) => Number(status))
 }
 
 /** By PostgreSQL's protocol; the rows of the last statement. */

@@ -85,15 +85,15 @@ END $f$;
 CREATE OR REPLACE FUNCTION alopex.kv_scan(prefix text DEFAULT '', after text DEFAULT '', most integer DEFAULT 100)
 RETURNS TABLE (key text, value json, ts bigint) LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $f$
 DECLARE
-  stem text := rtrim(prefix, chr(1114111));
+  stem text := rtrim(coalesce(prefix, ''), chr(1114111));
   last integer := ascii(right(stem, 1));
-  first text := greatest(prefix COLLATE "C", after);
+  first text := greatest(prefix COLLATE "C", after, '');
   -- The first text that does not begin with the prefix; where there is none, one beyond every key.
   beyond text := CASE WHEN stem = '' THEN repeat(chr(1114111), 257)
     ELSE left(stem, -1) || chr(CASE last WHEN 55295 THEN 57344 ELSE last + 1 END) END;
 BEGIN
   RETURN QUERY SELECT kv.key, kv.value, kv.ts FROM alopex.kv
-  WHERE kv.key >= first AND kv.key < beyond AND kv.key <> after AND (kv.expires_at IS NULL OR kv.expires_at > now())
+  WHERE kv.key >= first AND kv.key < beyond AND kv.key <> coalesce(after, '') AND (kv.expires_at IS NULL OR kv.expires_at > now())
   ORDER BY kv.key LIMIT most;
 END $f$;
 

@@ -90,7 +90,8 @@ BEGIN
       WHEN coalesce(step ->> 'target_agent_url', '') !~ '^https?://([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\])(:[0-9]{1,5})?/?$'
         THEN 'target_agent_url must be like http://host:7475'
       WHEN (step ->> 'payload_b64' IS NULL) = (step -> 'payload' IS NULL) THEN 'it must have either payload_b64 or payload'
-      WHEN octet_length(coalesce(step ->> 'payload_b64', (step -> 'payload')::text)) > 1048576 THEN 'its payload has more than 1 MB'
+      WHEN coalesce(octet_length(rtrim(step ->> 'payload_b64', '=')) * 3::bigint / 4, octet_length((step -> 'payload')::text)) > 1048576
+        THEN 'its payload has more than 1 MB'
       WHEN coalesce((step ->> 'flags')::integer, 0) NOT BETWEEN 0 AND 255 THEN 'flags must be from 0 to 255'
       WHEN step ->> 'token' !~ '^[A-Za-z0-9._-]+$' THEN 'token is not one of alopex-cli token create'
       ELSE (SELECT format('there is no field "%s"', name) FROM json_object_keys(step) name

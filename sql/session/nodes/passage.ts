@@ -320,6 +320,12 @@ export class Passage {
     return this.#toldAt !== undefined && this.#toldAt >= this.#cluster.caughtUpAt
   }
 
+  /** For a client that goes on in another session: a promise while what the primary has told this one may not be here. */
+  untilToldIsHere(): Promise<void> | undefined {
+    if (this.isOfPrimary || this.#cluster.distribution !== undefined || !this.#isBehind) return undefined
+    return this.#cluster.catchUp()
+  }
+
   /** Before each message. */
   untilReadable(): Promise<void> | undefined {
     return this.#cluster.distribution === undefined ? this.#cluster.untilReadable() : undefined

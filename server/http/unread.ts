@@ -1,0 +1,42 @@
+/**
+ * What Node's parser could not read has no request to be answered through. A client pairs answers with its requests by their order, so
+ * the refusal waits for those that were sent before: it would be taken for the answer to one that has written.
+ */
+import { type ServerResponse, STATUS_CODES } from 'node:http'
+import type { Duplex } from 'node:stream'
+import { errorJson, HttpError } from './errors.ts'
+import { JSON_HEADERS } from './route.ts'
+
+/** Of each socket, the last two: the very last may belong to the request that cannot be read to its end. */
+const responses = new WeakMap<Duplex, readonly [last: ServerResponse, before: ServerResponse | undefined]>()
+const refused = new WeakSet<Duplex>()
+
+export function noteOwed(socket: Duplex, response: ServerResponse): void {
+  responses.set(socket, [response, responses.get(socket)?.[0]])
+}
+
+export function refuseUnread(error: { readonly code?: string; readonly message: string }, socket: Duplex): void {
+  if (!socket.writable || error.code === 'ECONNRESET') return void socket.destroy()
+  if (refused.has(socket)) return
+  refused.add(socket)
+  const owed = responses.get(socket)?.find((response) => response?.req.complete === true)
+  const refuse = (): void => answerAndEnd(socket, unread(error.code, error.message))
+  if (owed === undefined || owed.writableFinished) refuse()
+  else owed.once('finish', refuse)
+}
+
+function answerAndEnd(socket: Duplex, error: HttpError): void {
+  const body = errorJson(error)
+  const head = `HTTP/1.1 ${error.status} ${STATUS_CODES[error.status]}\r\ncontent-type: ${JSON_HEADERS['content-type']}`
+  if (socket.writable)
+    socket.write(`${head}\r\ncontent-length: ${Buffer.byteLength(body)}\r\nconnection: close\r\n\r\n${body}`)
+  socket.destroy()
+}
+
+function unread(code: string | undefined, message: string): HttpError {
+  if (code === 'ERR_HTTP_REQUEST_TIMEOUT') return new HttpError(408, '57014', 'the request has not arrived in time')
+  if (code === 'HPE_HEADER_OVERFLOW') return new HttpError(431, '54000', 'the URL and the headers are too long')
+  const hint = 'In a URL, spaces and what is not ASCII are escaped: é is %C3%A9. curl does so with --url-query.'
+  const isOfUrl = code === 'HPE_INVALID_URL' || code === 'HPE_INVALID_CONSTANT'
+  return new HttpError(400, '08P01', `the request is not HTTP/1.1: ${message}`, isOfUrl ? hint : undefined)
+}
