@@ -70,5 +70,7 @@ export class Database extends Runner {
     await Promise.race([(this.pool as Pool).drain(), overdue])
     clearTimeout(timer)
     await this.#place.close(Math.max(0, end - Date.now()))
+    // A guest's sessions outlive its place.
+    await (this.pool as Pool).cutOff()
   }
 }

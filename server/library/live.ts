@@ -47,7 +47,7 @@ export function live<R = Row>(
   return rows
 }
 
-/** Goes on in a new session when the process that had the store ends, or the query's columns change. */
+/** Goes on in a new session when the process that had the store ends, or the types of the query's columns or parameters change. */
 async function* inSessions<R>(
   pool: Pool,
   closing: AbortSignal,
@@ -63,7 +63,7 @@ async function* inSessions<R>(
       return
     } catch (error) {
       const most = (error as NodeJS.ErrnoException).code === '57P03' ? STARTING_MS / AGAIN_MS : FAILURES_MAX
-      if (!(isCutOff(error as Error) || hasOtherColumns(error as Error)) || ++failures > most) throw error
+      if (!(isCutOff(error as Error) || hasOtherTypes(error as Error)) || ++failures > most) throw error
     }
   }
 }
@@ -71,7 +71,13 @@ async function* inSessions<R>(
 const isCutOff = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   /^(57P0[13]|ECONN\w+|EPIPE|ENOENT)$/.test(code) || /^Connection terminated|is not queryable$/.test(message)
 
-const hasOtherColumns = ({ message }: Error): boolean => message === 'cached plan must not change result type'
+const hasOtherTypes = ({ message }: Error): boolean =>
+  /^cached plan must not change (result|parameter) type$/.test(message)
+
+/** A named statement keeps the types that its parameters had before an ALTER TABLE. */
+async function requireTypes(client: pg.ClientBase, text: string, types: string): Promise<void> {
+  if (String(await Question.ask(client, text)) !== types) throw new Error('cached plan must not change parameter type')
+}
 
 /** Holds a session until the program leaves the loop, or `closing` ends it. */
 async function* inOneSession<R>(
@@ -102,7 +108,15 @@ async function* inOneSession<R>(
   closing.addEventListener('abort', release)
   try {
     const given = await withVectors(client, text, values)
-    await Question.ask(client, text, NAME)
+    const types = String(await Question.ask(client, text, NAME))
+    const rows = async (): Promise<R[]> => {
+      try {
+        await client.query('SELECT alopex_follow($1)', [NAME])
+        return (await client.query({ name: NAME, text, values: given })).rows as R[]
+      } finally {
+        if (values.length > 0) await requireTypes(client, text, types)
+      }
+    }
     while (!closing.aborted) {
       const change = new Promise<void>((resolve, reject) => {
         changed = resolve
@@ -110,8 +124,7 @@ async function* inOneSession<R>(
       })
       // It is waited for when the program asks for the next rows.
       change.catch(() => {})
-      await client.query('SELECT alopex_follow($1)', [NAME])
-      yield (await client.query({ name: NAME, text, values: given })).rows as R[]
+      yield await rows()
       awake.ref()
       await change
       awake.unref()

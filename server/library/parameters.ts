@@ -63,7 +63,8 @@ export function forType(list: List, type = 0): unknown {
   return isBytes ? list : Array.from(list)
 }
 
-const vectorText = (numbers: Numbers): string => `[${numbers.join(',')}]`
+const vectorText = (numbers: Numbers): string =>
+  `[${Array.from(numbers, (each) => (Object.is(each, -0) ? '-0' : each)).join(',')}]`
 
 interface Wire {
   readonly parsedStatements: Record<string, string>

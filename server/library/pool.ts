@@ -12,6 +12,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
 import type { Refusal } from '../listening/visitors.ts'
+import { Aside } from './aside.ts'
 import { Client } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
 import { TRANSACTION } from './local-connection.ts'
@@ -37,10 +38,16 @@ const ROLLED_BACK = 'the pool has ended with a transaction still open: all that 
 export class Pool extends pg.Pool implements Target {
   /** Of node-postgres: what `connect` does when no session is idle. */
   declare newClient: (waiting: { callback(error: Error | undefined, client: Client): void }) => void
+  readonly aside = new Aside(
+    () => this.#connectAside(),
+    () => this.loseTransaction(),
+  )
   #atHand: Client | undefined
   #isDraining = false
   readonly #sessions = new Set<Client>()
   readonly #taken = new Set<Client>()
+  /** Of those: they were in a transaction of earlier calls when they were taken. */
+  readonly #takenOpen = new Set<Client>()
   /** The last pause that was in vain: when it began, which sessions it still waits for, and how long the next may be. */
   #inVain: { readonly at: number; readonly inTheWay: Set<Client>; nextMs: number } | undefined
   /** Nobody gets a session before it is over. */
@@ -56,9 +63,14 @@ export class Pool extends pg.Pool implements Target {
     })
     this.on('connect', (client) => this.#sessions.add(client as Client))
     this.on('remove', (client) => this.#sessions.delete(client as Client))
-    this.on('acquire', (client) => this.#taken.add(client as Client))
+    this.on('acquire', (client) => {
+      this.#taken.add(client as Client)
+      if (isLeftOpen(client as Client)) this.#takenOpen.add(client as Client)
+    })
     this.on('release', (isBroken, client) => {
       this.#taken.delete(client as Client)
+      if (this.#takenOpen.delete(client as Client) && isBroken && (client as Client).isInTransaction)
+        this.loseTransaction()
       if ((client as Client).isReplaceable) this.options.max--
       if (!isBroken) this.#warnIfOpen(client as Client)
       if (this.#inVain !== undefined) this.#cameBack(client as Client)
@@ -93,7 +105,7 @@ export class Pool extends pg.Pool implements Target {
       // An error comes before the word of where the transaction stands.
       await client.query('')
       if (client.isInTransaction) {
-        if (had === TRANSACTION) this.#loss ??= had
+        if (had === TRANSACTION) this.loseTransaction()
         await client.query('ROLLBACK')
       }
       client.release(client.holds === undefined)
@@ -103,6 +115,11 @@ export class Pool extends pg.Pool implements Target {
     }
   }
 
+  /** One that earlier calls had left open is rolled back. */
+  loseTransaction(): void {
+    this.#loss ??= TRANSACTION
+  }
+
   override connect(): Promise<Client>
   override connect(callback: Connected): void
   override connect(callback?: Connected): unknown {
@@ -110,6 +127,20 @@ export class Pool extends pg.Pool implements Target {
     const loss = this.#loss
     this.#loss = undefined
     return loss === undefined ? this.#connect(callback) : refuse(lostWithSession(loss), callback)
+  }
+
+  /**
+   * For the library's own work, which the program does not wait for: it stays out of a transaction that the program has left open, and a
+   * loss is not told to it. A session that `isReplaceable` is not used again.
+   */
+  async #connectAside(): Promise<Client> {
+    if (this.#atHand?.isInTransaction !== true) {
+      this.#putBack()
+      const client = await (this.#connect(undefined) as Promise<Client>)
+      if (!client.isInTransaction) return client
+      client.release()
+    }
+    return await this.connectReplaceable()
   }
 
   /** For the library's own work, which goes on in another session when this one ends. It keeps it for long, so there is one more meanwhile. */
@@ -196,6 +227,11 @@ export class Pool extends pg.Pool implements Target {
     if (this.waitingCount > 0) await Promise.allSettled([super.connect().then((client) => client.release())])
     // A query builder may have ended it already.
     if (!this.ending) await this.end()
+  }
+
+  /** Whatever they still have open is rolled back. */
+  async cutOff(): Promise<void> {
+    await Promise.all(Array.from(this.#sessions, (client) => client.end()))
   }
 
   override end(): Promise<void>

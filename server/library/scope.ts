@@ -10,7 +10,12 @@ import type { Outcome, Target, Values } from './runner.ts'
 
 /** The savepoint whose function is calling. On only while there are any: it slows every promise of the process. */
 const calling = new AsyncLocalStorage<Scope>()
+/** Those that are open, and those that were rolled back in a transaction that goes on: their functions may still call. */
 let savepoints = 0
+
+function forgetSavepoints(count: number): void {
+  if (count > 0 && (savepoints -= count) === 0) calling.disable()
+}
 
 const WARNING_MS = 10_000
 const watched = new WeakSet<Promise<void>>()
@@ -32,6 +37,8 @@ export class Scope implements Target {
   #state: 'open' | 'committed' | 'rolled back' = 'open'
   /** Resolves when the savepoint that is open in this scope has ended. */
   #inner: Promise<void> | undefined
+  /** Of a transaction, until it ends. */
+  #savepointsRolledBack: number | undefined = 0
 
   constructor(session: Target, around: Target) {
     this.#session = session
@@ -41,14 +48,14 @@ export class Scope implements Target {
   async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     const scope = this.#ofCaller()
     while (scope.#inner !== undefined) await waitFor(scope.#inner)
-    if (scope.#isRolledBack) throw ended()
+    if (scope.#isRolledBack || this.#isCallerRolledBack) throw ended()
     return (scope.#state === 'open' ? this.#session : scope.#around).run(text, values, isSingle)
   }
 
   async savepoint<T>(work: (scope: Scope) => Promise<T>): Promise<T> {
     const around = this.#ofCaller()
     while (around.#inner !== undefined) await waitFor(around.#inner)
-    if (around.#isRolledBack || around.#state !== 'open') throw ended()
+    if (around.#isRolledBack || around.#state !== 'open' || this.#isCallerRolledBack) throw ended()
     let leave!: () => void
     around.#inner = new Promise((resolve) => {
       leave = resolve
@@ -63,11 +70,16 @@ export class Scope implements Target {
         await scope.commit(`RELEASE ${name}`)
         return result
       } catch (error) {
+        const whole = this.#transaction
+        if (whole.#savepointsRolledBack !== undefined) {
+          whole.#savepointsRolledBack++
+          savepoints++
+        }
         await scope.rollBack(`ROLLBACK TO ${name}; RELEASE ${name}`)
         throw error
       }
     } finally {
-      if (--savepoints === 0) calling.disable()
+      forgetSavepoints(1)
       around.#inner = undefined
       leave()
     }
@@ -89,6 +101,20 @@ export class Scope implements Target {
     if (!(this.#around instanceof Scope && this.#around.#isRolledBack)) await this.#session.run(statement, [])
   }
 
+  /** Of a transaction, when it is committed or rolled back. */
+  end(): void {
+    forgetSavepoints(this.#savepointsRolledBack ?? 0)
+    this.#savepointsRolledBack = undefined
+  }
+
+  get #transaction(): Scope {
+    return this.#around instanceof Scope ? this.#around.#transaction : this
+  }
+  /** What a savepoint's function asks late is its second half, whichever object it uses. */
+  get #isCallerRolledBack(): boolean {
+    const caller = calling.getStore()
+    return caller !== undefined && caller.#transaction === this.#transaction && caller.#isRolledBack
+  }
   get #depth(): number {
     return this.#around instanceof Scope ? this.#around.#depth + 1 : 1
   }

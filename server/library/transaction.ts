@@ -3,8 +3,8 @@
  * another is a savepoint.
  */
 
-import type pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
+import type { Client } from './client.ts'
 import { reported } from './reported.ts'
 import { Runner, type Target } from './runner.ts'
 import { Scope } from './scope.ts'
@@ -16,8 +16,9 @@ export interface TransactionOptions {
   readonly retries?: number
 }
 
-interface Pool extends Target {
-  connect(): Promise<pg.PoolClient & Target>
+export interface Sessions extends Target {
+  connect(): Promise<Client>
+  loseTransaction(): void
 }
 
 export class Transaction extends Runner {
@@ -35,7 +36,7 @@ const ISOLATIONS = ['read committed', 'repeatable read', 'serializable']
 const MET_ANOTHER = ['40001', '40P01']
 
 export async function inTransaction<T>(
-  pool: Pool,
+  pool: Sessions,
   work: (transaction: Transaction) => Promise<T>,
   { isolation, readOnly, retries = 0 }: TransactionOptions,
 ): Promise<T> {
@@ -57,10 +58,11 @@ function rolledBack(): Error {
   return reported(sqlError('25P02', 'the transaction was rolled back because a statement failed', { hint }), 'ERROR')
 }
 
-async function once<T>(pool: Pool, begin: string, work: (transaction: Transaction) => Promise<T>): Promise<T> {
+async function once<T>(pool: Sessions, begin: string, work: (transaction: Transaction) => Promise<T>): Promise<T> {
   const client = await pool.connect()
   const scope = new Scope(client, pool)
-  let isBroken = false
+  const wasOpen = client.isInTransaction && client.readyForQuery
+  let isBroken = client.isReplaceable
   try {
     await client.query(begin)
     const result = await work(new Transaction(scope))
@@ -68,11 +70,13 @@ async function once<T>(pool: Pool, begin: string, work: (transaction: Transactio
     if (command === 'ROLLBACK') throw rolledBack()
     return result
   } catch (error) {
+    if (wasOpen) pool.loseTransaction()
     await scope.rollBack('ROLLBACK').catch(() => {
       isBroken = true
     })
     throw error
   } finally {
+    scope.end()
     client.release(isBroken)
   }
 }

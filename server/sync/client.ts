@@ -8,10 +8,12 @@
  *     await client.tick()
  */
 import { setMaxListeners } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { isText, readHistory } from '../../replication/sync/message.ts'
 import { isThere, valuesOf } from '../../replication/sync/values.ts'
 import { STORE } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { Config, Database } from '../library/alopex.ts'
+import type { Pool } from '../library/pool.ts'
 import { waitForPeers } from './barrier.ts'
 import { Claim } from './claim.ts'
 import { Discovery } from './discovery.ts'
@@ -24,6 +26,7 @@ import { asSyncError, type Result, resultOf, SyncError } from './result.ts'
 import { keyOf, Transport } from './transport.ts'
 
 const WAIT_MS = 30_000
+const CALLS_MS_MAX = 10_000
 
 /** What an open client has. */
 interface Parts {
@@ -74,7 +77,7 @@ export class Client {
     const claim = this.isCommand ? undefined : new Claim(database, options.path)
     try {
       await claim?.hold()
-      const ledger = new Ledger(database, options, claim)
+      const ledger = new Ledger((database.pool as Pool).aside, options, claim)
       const identity = await ledger.identify(options.path, wanted)
       const key = options.secret === undefined ? undefined : keyOf(options.secret)
       const transport = new Transport(key)
@@ -92,7 +95,7 @@ export class Client {
     }
   }
 
-  /** After the calls that are under way. What was not acknowledged is sent again by the next client. */
+  /** After the calls that are under way, unless they wait for long: for a lock, say. What was not acknowledged is sent again by the next client. */
   close(): Promise<Result<void>> {
     return this.#inOrder(async () => {
       const parts = this.#parts
@@ -100,7 +103,7 @@ export class Client {
       this.#parts = undefined
       parts.closing.abort()
       clearTimeout(parts.timer)
-      await Promise.all(parts.calls)
+      await Promise.race([Promise.all(parts.calls), sleep(CALLS_MS_MAX, undefined, { ref: false })])
       await parts.discovery?.close()
       await parts.exchange.close()
       const recorded = this.isCommand ? undefined : await resultOf(() => recordCounts(parts.ledger))

@@ -707,3 +707,82 @@ test("what a listener throws is the program's to catch, and holds up no session"
   client.release()
   await expect.poll(() => uncaught).toEqual(['listener', 'callback'])
 })
+
+test('whichever call rolls back a transaction that was left open, its COMMIT fails', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const db = await open()
+  await db.execute('CREATE TABLE t (n int)')
+  for (const fail of [
+    () => db.transaction((transaction) => transaction.query('SELECT 1 / 0')),
+    () => db.transaction((transaction) => transaction.query('SELECT'), { isolation: 'serializable' }),
+    () => db.pool.query('SELECT 1 / 0'),
+  ]) {
+    await db.execute('BEGIN; INSERT INTO t VALUES (1)')
+    await expect(fail()).rejects.toThrow()
+    await expect(db.execute('COMMIT')).rejects.toMatchObject({ code: '08003' })
+    expect(await db.query('TABLE t')).toEqual([])
+  }
+})
+
+test("a savepoint's late statements are refused through the outer transaction too", async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t (n int)')
+  const secondHalf = signal()
+  await db.transaction(async (outer) => {
+    let late: Promise<unknown> | undefined
+    const failed = outer.transaction(async () => {
+      await outer.execute('INSERT INTO t VALUES (1)')
+      late = secondHalf.promise.then(() => outer.execute('INSERT INTO t VALUES (2)'))
+      throw new Error('given up')
+    })
+    await expect(failed).rejects.toThrow('given up')
+    secondHalf.resolve()
+    await expect(late).rejects.toMatchObject({ code: '25P01' })
+    await outer.execute('INSERT INTO t VALUES (3)')
+  })
+  expect(await db.query('TABLE t')).toEqual([{ n: 3 }])
+})
+
+function signal(): { promise: Promise<void>; resolve(): void } {
+  let resolve!: () => void
+  const promise = new Promise<void>((done) => (resolve = done))
+  return { promise, resolve }
+}
+
+test("a live query's parameters follow the types of their columns", async () => {
+  const db = await open()
+  await db.execute("CREATE TABLE t (id int, day date, n int); INSERT INTO t VALUES (1, '2020-01-01', 7)")
+  const byDay = db.live('SELECT id FROM t WHERE day >= $1', ['2020-01-01 12:00'])
+  const byNumber = db.live('SELECT id FROM t WHERE n = $1', [7])
+  for (const rows of [byDay, byNumber]) expect((await rows.next()).value).toEqual([{ id: 1 }])
+  await db.execute('ALTER TABLE t ALTER day TYPE timestamp, ALTER n TYPE text')
+  expect((await byDay.next()).value).toEqual([])
+  expect((await byNumber.next()).value).toEqual([{ id: 1 }])
+})
+
+test('a live query follows large objects, and a vector keeps the sign of its zero', async () => {
+  const db = await open()
+  await db.execute("SELECT lo_from_bytea(9000, 'a')")
+  const rows = db.live("SELECT encode(data, 'escape') AS data, $1::vector::text AS zero FROM pg_largeobject", [[-0]])
+  expect((await rows.next()).value).toEqual([{ data: 'a', zero: '[-0]' }])
+  await db.execute("SELECT lo_put(9000, 0, 'b')")
+  expect((await rows.next()).value).toEqual([{ data: 'b', zero: '[-0]' }])
+})
+
+test('a guest that closes takes its open transaction along', async () => {
+  const folder = temporaryFolder()
+  const [host, guest] = [await open(folder), await open(folder)]
+  await host.execute('CREATE TABLE t (n int PRIMARY KEY)')
+  const [written, closed] = [signal(), signal()]
+  const transaction = guest.transaction(async (open) => {
+    await open.execute('INSERT INTO t VALUES (1)')
+    written.resolve()
+    await closed.promise
+  })
+  await written.promise
+  await guest.close()
+  closed.resolve()
+  await expect(transaction).rejects.toThrow()
+  expect(await host.execute('INSERT INTO t VALUES (1)')).toBe(1)
+})

@@ -11,6 +11,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { catalogSpan, databaseSpan, rowKeyPrefix } from '../../../storage/keys/map.ts'
 import { NO_DATABASE } from '../../catalog/builtin/bootstrap.ts'
+import { CLASS } from '../../catalog/classes.ts'
 import { readsTables } from '../../executor/expression/functions.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Backend } from '../backend.ts'
@@ -29,13 +30,14 @@ export function follow(session: Backend, name: string): void {
   const { query, relationsUsed, planned, callsRoutine } = prepareQuery(session, statement, true)
   const reading = { has: (oid: number) => readsTables(session.catalog.function(oid as Oid)) }
   stopsOf(session).get(name)?.()
+  const relations = new Set([...relationsUsed, ...planned.reads])
   const prefixes = [
     catalogSpan(session.databaseOid).from,
     // Roles decide what policies show.
     catalogSpan(NO_DATABASE).from,
-    ...(callsRoutine || callsOne(query, reading)
+    ...(callsRoutine || callsOne(query, reading) || relations.has(CLASS.largeObject)
       ? [databaseSpan(session.databaseOid).from]
-      : rowPrefixes(session, new Set([...relationsUsed, ...planned.reads]))),
+      : rowPrefixes(session, relations)),
   ]
   const stops = prefixes.map((prefix) =>
     session.kv.follow(prefix, () => {
