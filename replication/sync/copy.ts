@@ -63,7 +63,7 @@ export interface Note {
   /** found: the row was there when its table began to sync, with `values`. check: the table's columns have changed. */
   readonly operation: 'insert' | 'update' | 'delete' | 'found' | 'check'
   readonly at: number
-  /** Those that an update has changed. Of `found`: those that begin to sync, unless all do. */
+  /** Those that an update has changed. Of `found`: those that begin to sync or to be counters, unless all do. */
   readonly columns?: readonly string[]
   readonly values?: Values
   /** Of the delete and the insert that a changed key makes: the other one's. */
@@ -118,15 +118,24 @@ export function record(
     // It went unnoted, as with a table that was dropped and made again. That must not empty every peer's: it comes back.
     if (deleted === undefined) draft.shown = []
     else draft.overwrite(ROW, GONE, deleted.at)
+    if (deleted?.otherKey !== undefined) closeCounters(draft, rules)
   }
   const isInUse = (name: string): boolean => rules.has(name) && draft.shown.some(({ column }) => column === name)
   draft.remove(draft.writes.filter(({ column }) => column.startsWith(DROPPED) && isInUse(column.slice(DROPPED.length))))
   return draft.copy
 }
 
-/** Under the names that the columns had then. */
+/** A row starts under its new key with what was counted under the old one. Should the two be joined (spellings.ts), that counts once. */
+function closeCounters(draft: Draft, rules: Rules): void {
+  for (const [column, rule] of rules)
+    if (rule === 'counter' && writesOf(draft.shown, column, 'count').length > 0)
+      restartCounter(draft, column, valueIn(draft.shown, column) ?? null, 0, true)
+}
+
+/** As the columns had them then, and under their names of then. */
 const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
-  notes.reduceRight((later, { alteration }) => {
+  notes.reduceRight((later, { operation, columns, alteration }) => {
+    if (operation === 'found' && columns !== undefined) return beforeCounting(later, columns)
     // Another column has its name now.
     if (alteration?.kind === 'dropped' && rules.has(alteration.column))
       return new Map(later).set(alteration.column, rules.get(alteration.column)!)
@@ -137,6 +146,9 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
     if (earlier.delete(alteration.to)) earlier.set(alteration.column, 'last writer')
     return earlier
   }, rules)
+
+const beforeCounting = (rules: Rules, columns: readonly string[]): Rules =>
+  new Map([...rules].map(([name, rule]) => [name, rule === 'counter' && columns.includes(name) ? 'last writer' : rule]))
 
 /** `rules`: just after it. `before`: the row as it was last noted. A column that is renamed is first added under its new name. */
 function alter(
@@ -270,6 +282,8 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   // A row that lost to a delete is a conflict. What it held stays one under the row that takes its place.
   const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
   const isWritten = isNew || notes.some(({ operation }) => operation !== 'check')
+  const last = notes.at(-1)
+  const isMoved = inserted?.otherKey !== undefined
   let isChanged = isNew || changes.length > 0
   for (const [column, rule] of rules) {
     const value = values.get(column)
@@ -282,7 +296,6 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
         const known = valueIn(draft.writes, column)
         if (known === undefined) draft.add({ column, kind: 'value', value, at, rank: DEFAULT_RANK })
         // It may be no default: the program could write it while it did not sync.
-        const last = notes.at(-1)
         if (
           last?.operation === 'found' &&
           last.columns?.includes(column) !== false &&
@@ -303,8 +316,10 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
     if (rule === 'last writer') draft.drop((write) => write.column === column && write.kind !== 'value')
     if (rule === 'last writer') draft.overwrite(column, value, at, hadLost)
     else if (rule === 'set') writeSet(draft, column, value, at, isNew)
+    else if (last?.operation === 'found' && last.columns?.includes(column) === true)
+      restartCounter(draft, column, value, at, true)
     else if (!isNew && isDecimal(shown) && isDecimal(value)) count(draft, column, minus(value, shown), at)
-    else restartCounter(draft, column, value, at, isNew && inserted === undefined)
+    else restartCounter(draft, column, value, at, isMoved || (isNew && inserted === undefined))
     if (hadLost && rule !== 'last writer' && shown !== undefined) draft.keepAsLoser(column, shown)
   }
   if (isNew) draft.drop((write) => write.column === ROW)
@@ -332,7 +347,7 @@ function count(draft: Draft, column: string, by: string, at: number): void {
   draft.add({ column, kind: 'count', value: plus(own?.value ?? '0', by), at, rank: 0 })
 }
 
-/** What was inserted counts, on each peer that inserts it. What was found is a start: two copies of a table do not add up. */
+/** What was inserted counts, on each peer that inserts it. What was found, or had another key, is a start: two copies of a row do not add up. */
 function restartCounter(draft: Draft, column: string, value: string | null, at: number, isFound: boolean): void {
   const others = writesOf(draft.shown, column, 'count').filter(({ writer }) => writer !== draft.author.writer)
   const own = draft.ownCount(column)

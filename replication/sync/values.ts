@@ -28,7 +28,7 @@ export function valueIn(writes: readonly Write[], column: string): string | null
   const items = writesOf(writes, column, 'item')
   if (items.length > 0) {
     const added = items.sort(byStrength).map(({ value }) => value)
-    return `{${[...new Set([...(itemsOf(start) ?? []), ...added])].join(',')}}`
+    return `{${[...new Set([...(itemsOf(start && flattened(start)) ?? []), ...added])].join(',')}}`
   }
   const counts = writesOf(writes, column, 'count')
   if (counts.length === 0) return start
@@ -39,6 +39,10 @@ export function valueIn(writes: readonly Write[], column: string): string | null
   if (isDecimal(start)) return plus(start, counted)
   return start ?? (isZero(counted) ? null : counted)
 }
+
+/** Of an array with bounds or several dimensions, which is kept as it is until somebody adds an item. */
+const flattened = (array: string): string =>
+  /^[[{]/.test(array) ? `{${array.slice(array.indexOf('{')).replace(/("(?:[^"\\]|\\.)*")|[{}]/gs, '$1')}}` : array
 
 export function lastReset(writes: readonly Write[], count: Write): Write | undefined {
   const resets = writesOf(writes, count.column, 'reset').filter(({ of }) => of!.writer === count.writer)

@@ -47,6 +47,10 @@ const MESSAGE_LENGTH_MAX = 1000
 const TOGETHER_CHARS_MAX = 16 * 2 ** 20
 const OF_ROW = 'table_name = $1 AND key = $2'
 
+/** An update of columns that do not sync, and of those that are generated from them, is no write that could outlive a peer's delete. */
+const staysHere = ({ operation, columns = [] }: Note, { except, rules }: Table): boolean =>
+  operation === 'update' && columns.some((name) => except.includes(name)) && !columns.some((name) => rules.has(name))
+
 export class SyncedRow {
   readonly key: string
   readonly table: Table | undefined
@@ -127,7 +131,8 @@ export class SyncedRow {
     this.#notes = notes.map(noteOf)
     this.#isRead = true
     this.current = current
-    const recorded = record(this.#copy, this.#notes, current, table.rules, this.#author)
+    const synced = this.#notes.filter((note) => !staysHere(note, table))
+    const recorded = record(this.#copy, synced, current, table.rules, this.#author)
     const ordered = withKeyOrder(recorded, this.#copy, table.key, this.#author)
     this.#copy = withKeyChanges(ordered, this.#notes, this.#author)
   }

@@ -81,9 +81,11 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
   if (ddl.editor.namespaceByName(SYNC_SCHEMA) === undefined) await run(ddl, syncSchema())
   const args = [name, JSON.stringify(after), ...key.map((column) => column.name)]
   await run(ddl, syncTriggers(target, args.map(quoteLiteral).join(', ')))
-  const joining = before?.except.filter((column) => !after.except.includes(column))
-  if (joining?.length !== 0 || after.counters.some((column) => !before?.counters.includes(column)))
-    await run(ddl, noteRows(ddl, current(ddl, oid), 'found', joining))
+  const joining = before && [
+    ...before.except.filter((column) => !after.except.includes(column)),
+    ...after.counters.filter((column) => !before.counters.includes(column)),
+  ]
+  if (joining?.length !== 0) await run(ddl, noteRows(ddl, current(ddl, oid), 'found', joining))
   if (before === undefined) await warnOfOtherKeys(ddl, current(ddl, oid))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
     warning(ddl, '01000', `peers will give the same "${key[0]!.name}" to different rows of "${table.name}"`, {

@@ -1,0 +1,77 @@
+/** What is no write of a program must not add up, bring a row back, or take an element away. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { expect, onTestFinished, test, vi } from 'vitest'
+import { agreed, inSync, ok, pair, startNode } from './nodes.ts'
+
+test('what a column holds when it becomes a counter is its start, ticked or not', async () => {
+  const nodes = await pair('CREATE TABLE t (id int PRIMARY KEY, m int, n int) WITH (alopex.sync = on)')
+  await nodes[0].sql('INSERT INTO t VALUES (1, 1, 100)')
+  await inSync(nodes[0])
+  for (const node of nodes)
+    await node.sql(`INSERT INTO t VALUES (2, 2, 100); UPDATE t SET n = 200 WHERE id = 1;
+      ALTER TABLE t SET (alopex.sync_counters = 'm'); ALTER TABLE t SET (alopex.sync_counters = 'm, n'); UPDATE t SET n = n + 1`)
+  await inSync(nodes[0])
+  expect(await agreed(nodes, 'TABLE t ORDER BY id')).toEqual([
+    [1, 1, 202],
+    [2, 2, 102],
+  ])
+  expect(await agreed(nodes, 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test('a counter counts once under a changed key', async () => {
+  const [a, b] = await pair(`CREATE EXTENSION citext;
+    CREATE TABLE t (id citext PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = 'n')`)
+  await a.sql("INSERT INTO t VALUES ('bob', 10), ('Cy', 20), ('old', 30)")
+  await inSync(a)
+  await a.sql("UPDATE t SET id = 'Bob' WHERE id = 'bob'; UPDATE t SET id = 'cy' WHERE id = 'cy'")
+  await sleep(5)
+  await b.sql("UPDATE t SET n = n + 1 WHERE id <> 'old'")
+  for (const node of [a, b]) await node.sql("UPDATE t SET id = 'new' WHERE id = 'old'")
+  await inSync(a)
+  for (const node of [a, b]) await node.sql('UPDATE t SET n = n + 100')
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE t ORDER BY id')).toEqual([
+    ['Bob', 211],
+    ['Cy', 221],
+    ['new', 230],
+  ])
+  expect(await agreed([a, b], "SELECT FROM alopex_conflicts WHERE column_name = 'n'")).toEqual([])
+})
+
+test('a column that does not sync brings no deleted row back', async () => {
+  const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, title text, seen bool DEFAULT false,
+    is_new bool GENERATED ALWAYS AS (NOT seen) STORED) WITH (alopex.sync = on, alopex.sync_except = 'seen')`)
+  await a.sql("INSERT INTO t VALUES (1, 'x'), (2, 'x')")
+  await inSync(a)
+  await a.sql('DELETE FROM t')
+  await sleep(5)
+  await b.sql("UPDATE t SET seen = true, title = CASE id WHEN 2 THEN 'y' ELSE title END")
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT id, title FROM t')).toEqual([[2, 'y']])
+})
+
+test('a set with bounds or dimensions keeps its elements when a peer adds one', async () => {
+  const [a, b] = await pair(
+    "CREATE TABLE t (id int PRIMARY KEY, tags text[]) WITH (alopex.sync = on, alopex.sync_sets = 'tags')",
+  )
+  await a.sql("INSERT INTO t VALUES (1, '{x,y}'), (2, '{}')")
+  await inSync(a)
+  await a.sql(`UPDATE t SET tags[0] = 'w' WHERE id = 1; UPDATE t SET tags = '{{"{p}"},{"q\\""}}' WHERE id = 2`)
+  await b.sql("UPDATE t SET tags = tags || '{z}'")
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT tags FROM t ORDER BY id')).toEqual([[['w', 'x', 'y', 'z']], [['{p}', 'q"', 'z']]])
+})
+
+test('a tick stays out of a transaction that the program has left open', async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const node = await startNode(
+    'a',
+    {},
+    'CREATE TABLE t (id int PRIMARY KEY) WITH (alopex.sync = on); INSERT INTO t VALUES (1)',
+  )
+  await node.sql('BEGIN; INSERT INTO t VALUES (2)')
+  await ok(node.tick())
+  await node.sql('COMMIT')
+  expect(await node.sql('TABLE t ORDER BY id')).toEqual([{ id: 1 }, { id: 2 }])
+})
