@@ -11,6 +11,7 @@ import type { Backend, Server } from './backend.ts'
 interface Shared {
   readonly snapshot: SharedSnapshot
   readonly owner: Backend
+  readonly isReadOnly: boolean
   /** On a replica: the catalog of that moment. */
   readonly catalog: CatalogView | undefined
 }
@@ -30,7 +31,7 @@ export function exportSnapshot(session: Backend): string {
   const name = `${prefix}-${n}`
   const snapshot = txn.shareSnapshot()
   const catalog = session.server.cluster?.isReplica === true ? session.transaction.catalog : undefined
-  all.set(name, { snapshot, owner: session, catalog })
+  all.set(name, { snapshot, owner: session, isReadOnly: session.transaction.readOnly, catalog })
   session.hooks.ended.push(() => {
     snapshot.release()
     all.delete(name)
@@ -53,6 +54,14 @@ export function importSnapshot(session: Backend, name: string): void {
   if (shared === undefined) throw sqlError('22023', `invalid snapshot identifier: "${name}"`)
   if (transaction.isolation === 'serializable' && shared.owner.transaction.isolation !== 'serializable')
     throw sqlError('0A000', 'a serializable transaction cannot import a snapshot from a non-serializable transaction')
+  // The commits that a writer has to be checked against are not kept for a reader.
+  if (transaction.isolation === 'serializable' && shared.isReadOnly && !transaction.readOnly)
+    throw sqlError(
+      '0A000',
+      'a non-read-only serializable transaction cannot import a snapshot from a read-only transaction',
+    )
+  if (transaction.isolation === 'serializable' && transaction.readOnly && transaction.deferrable)
+    throw sqlError('0A000', 'a snapshot-importing transaction must not be READ ONLY DEFERRABLE')
   if (shared.owner.databaseOid !== session.databaseOid)
     throw sqlError('0A000', 'cannot import a snapshot from a different database')
   txn.adoptSnapshot(shared.snapshot)

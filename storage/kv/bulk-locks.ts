@@ -1,12 +1,12 @@
 /**
  * A transaction with thousands of row locks: its buffered writes stand for the rest. A key is locked just before it is
  * written; in between it is the pending one. They have one strength in each table, so that an UPDATE of many rows that leaves
- * their keys alone does not hold up foreign keys' checks.
+ * their keys alone does not hold up foreign keys' checks. So that a few deletes beside it do not either, those get entries.
  */
 import type { Key } from '../keys/brand.ts'
 import { isRowKey, LAST_KEY } from '../keys/map.ts'
 import { STRENGTH_NUMBER } from '../mvcc/lock-modes.ts'
-import type { Bulk, LockOwner, LockTable } from '../mvcc/locks.ts'
+import { BULK_FROM, type Bulk, type LockOwner, type LockTable } from '../mvcc/locks.ts'
 import { tableOf } from '../mvcc/own-moves.ts'
 import type { WriteBuffer } from '../mvcc/write-buffer.ts'
 
@@ -18,6 +18,7 @@ export class BulkLocks implements Bulk {
   /** By table, the strongest mode in which a row that was there has been locked; and the last of them. */
   readonly #modes = new Map<Key, number>()
   #last = { table: LAST_KEY, mode: 0 }
+  #strongEntries = 0
 
   constructor(owner: LockOwner, writes: WriteBuffer, table: LockTable) {
     this.owner = owner
@@ -33,12 +34,21 @@ export class BulkLocks implements Bulk {
     return (isRowKey(key) ? this.#modes.get(tableOf(key)) : undefined) ?? STRENGTH_NUMBER.update
   }
 
-  noteMode(key: Key, mode: number): void {
-    if (mode < STRENGTH_NUMBER['no-key-update']) return
-    if ((mode <= this.#last.mode && key.startsWith(this.#last.table)) || !isRowKey(key)) return
+  get tablesWithKeysKept(): readonly Key[] {
+    return [...this.#modes].filter(([, mode]) => mode < STRENGTH_NUMBER.update).map(([table]) => table)
+  }
+
+  /** Before a row is locked. False: the lock needs an entry, since it is stronger than its table's. */
+  admits(key: Key, mode: number): boolean {
+    if (mode < STRENGTH_NUMBER['no-key-update']) return true
+    if ((mode <= this.#last.mode && key.startsWith(this.#last.table)) || !isRowKey(key)) return true
     const table = tableOf(key)
-    this.#last = { table, mode: Math.max(mode, this.#modes.get(table) ?? 0) }
+    const before = this.#modes.get(table) ?? 0
+    if (mode < STRENGTH_NUMBER.update && before === 0 && this.#writes.has(key)) return true
+    if (mode === STRENGTH_NUMBER.update && before < mode && this.#strongEntries++ < BULK_FROM) return false
+    this.#last = { table, mode: Math.max(mode, before) }
     this.#modes.set(table, this.#last.mode)
+    return true
   }
 
   /** True when the key is locked by having been written. */

@@ -28,6 +28,8 @@ const OPTIONS: BeginOptions = { isolation: 'read-committed', readOnly: false, pi
 
 export interface HeldLocks {
   readonly rows: readonly (readonly [Key, LockStrength])[]
+  /** Tables in which writes stand for locks that let foreign keys' checks pass (bulk-locks.ts). */
+  readonly keysKeptIn?: readonly Key[] | undefined
   readonly objects: readonly (readonly [LockTarget, TableLockMode])[]
 }
 /** The moves are for those who wait for its rows (../mvcc/moves.ts). */
@@ -110,19 +112,19 @@ type HoldRow = (txn: Txn, key: Key, strength: LockStrength) => boolean
 
 /** Before anybody else takes locks. */
 export function readRecords(kv: Kv, holdRow: HoldRow): PreparedTxn[] {
-  const found = new Map<string, PreparedTxn & { readonly locked: ReadonlySet<Key> }>()
-  for (const [name, { about, rows, objects, moves, unlisted }] of readHeads(kv)) {
+  const found = new Map<string, PreparedTxn & Replayed>()
+  for (const [name, { about, rows, keysKeptIn = [], objects, moves, unlisted }] of readHeads(kv)) {
     const txn = kv.begin(OPTIONS)
     txn.beginStatement()
     for (const [target, mode] of objects) take(txn.lockTarget(target, mode, 'nowait'))
     for (const [key, strength] of rows) take(holdRow(txn, key, strength))
     const moved = moves && movedOf({ moves, unlisted })
-    found.set(name, { name, about, txn, moved, objects, locked: new Set(rows.map(([key]) => key)) })
+    found.set(name, { name, about, txn, moved, objects, keysKeptIn, locked: new Set(rows.map(([key]) => key)) })
   }
   eachPart(kv, (name, key, part) => {
-    const { txn, locked } = found.get(name)!
-    if (key !== preparedKey(name, 0)) replay(txn, part, locked)
-    txn.remove(key)
+    const prepared = found.get(name)!
+    if (key !== preparedKey(name, 0)) replay(prepared, part)
+    prepared.txn.remove(key)
   })
   return [...found.values()]
 }
@@ -162,14 +164,25 @@ function take(answer: Promise<boolean> | boolean | undefined): void {
   invariant(answer === undefined || answer === true, 'a lock of a prepared transaction is taken')
 }
 
-function replay(txn: Txn, part: Buffer, locked: ReadonlySet<Key>): void {
+interface Replayed {
+  readonly txn: Txn
+  /** By entries. */
+  readonly locked: ReadonlySet<Key>
+  readonly keysKeptIn: readonly Key[]
+}
+
+function replay({ txn, locked, keysKeptIn }: Replayed, part: Buffer): void {
   for (let at = 0; at < part.length; ) {
     const valueAt = at + 8 + part.readUInt32LE(at)
     const valueBytes = part.readUInt32LE(at + 4)
     const key = part.latin1Slice(at + 8, valueAt) as Key
     // The write stood for its lock, or needed none: then another transaction may hold one.
     // A foreign key's check may also have come since, beside an UPDATE that kept the row's keys.
-    if (!locked.has(key) && txn.lock(key, 'update', 'skip') === false) void txn.lock(key, 'no-key-update', 'skip')
+    if (
+      !locked.has(key) &&
+      (keysKeptIn.some((table) => key.startsWith(table)) || txn.lock(key, 'update', 'skip') === false)
+    )
+      void txn.lock(key, 'no-key-update', 'skip')
     if (valueBytes === REMOVAL) {
       txn.remove(key)
       at = valueAt

@@ -71,6 +71,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
   #serial: SerialTxn | undefined
   #reads: Reads | undefined
   #hasBegunStatement = false
+  /** Until the snapshot is safe: it may be replaced meanwhile, also when the statement that waited was cancelled. */
+  #safety: Promise<void> | undefined
   /** Where the buffer stood when the statement's own writes began to be hidden from its reads. */
   #hidden: number | undefined
   readonly #depths = new Depths()
@@ -160,11 +162,14 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   beginSafely(): Promise<void> | undefined {
-    if (this.isolation !== 'serializable' || this.#hasBegunStatement) return undefined
+    if (this.isolation !== 'serializable' || this.#hasBegunStatement) return this.#safety
     this.#hasBegunStatement = true
     this.#takeSnapshot()
     this.#watch(true)
-    return this.#serial === undefined ? undefined : this.#untilSafe()
+    if (this.#serial === undefined) return undefined
+    return (this.#safety = this.#untilSafe().finally(() => {
+      this.#safety = undefined
+    }))
   }
 
   async #untilSafe(): Promise<void> {
@@ -493,9 +498,9 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   lock(key: Key, strength: LockStrength, policy: WaitPolicy, isSeen = false): Promise<boolean> | boolean | undefined {
     const mode = STRENGTH_NUMBER[strength]
-    const bulk = this.#bulkFrom(BULK_FROM)
-    this.#bulk?.noteMode(key, mode)
-    if (this.#bulk?.covers(key)) return undefined
+    let bulk = this.#bulkFrom(BULK_FROM)
+    if (this.#bulk?.admits(key, mode) === false) bulk = undefined
+    else if (this.#bulk?.covers(key)) return undefined
     const isVain =
       isSeen && strength !== 'key-share' && this.isolation !== 'read-committed'
         ? () => this.#isSurelyChanged(key)
@@ -841,6 +846,7 @@ export class KvTxn extends SnapshotHolder implements Txn {
     const { rows, objects } = this.#store.lockTables
     return {
       rows: rows.allHeldBy(this.owner).map(([key, mode]) => [key as Key, rows.modes.names[mode] as LockStrength]),
+      keysKeptIn: this.#bulk?.tablesWithKeysKept,
       objects: objects
         .allHeldBy(this.owner)
         .map(([target, mode]) => [target, objects.modes.names[mode] as TableLockMode]),

@@ -11,7 +11,7 @@
  * are gathered in periods, each indexed by key. A period goes when no snapshot is older, or when too much has come after it.
  */
 import type { Key, Timestamp } from '../keys/brand.ts'
-import { type Moved, tableOf } from './own-moves.ts'
+import { type Moved, OTHER_PARTITION, tableOf } from './own-moves.ts'
 
 /** A period ends with so many moves. */
 const PERIOD_MOVES = 4096
@@ -145,7 +145,7 @@ export class Moves {
       while (period.until > since) {
         const move = period.first(place, since)
         if (move === undefined) break
-        if (move.to === undefined) return undefined
+        if (move.to === undefined || move.to === OTHER_PARTITION) return move.to
         place = move.to
         since = move.at
       }

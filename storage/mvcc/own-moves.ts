@@ -120,9 +120,10 @@ export class OwnMoves {
         origins.set(from, undefined)
       } else {
         if (origin !== undefined) places.set(origin, to)
+        origins.delete(from)
+        if (to === OTHER_PARTITION) continue
         // An earlier transaction may have deleted the row that had this key.
         if (!places.has(to)) places.set(to, undefined)
-        origins.delete(from)
         origins.set(to, origin)
       }
     }

@@ -166,3 +166,27 @@ test('its number still counts as running after a start', { timeout: 300_000 }, a
   expect(await rows(client, seen)).toEqual([['in progress', number]])
   await client.query(`COMMIT PREPARED 'numbered'`)
 })
+
+test('a large update that keeps its keys lets foreign keys be checked: beside a delete, and after a crash', async () => {
+  const [writer, other] = [await connect(), await connect()]
+  await writer.query(`CREATE TABLE kept (id int PRIMARY KEY, v int); CREATE TABLE refers (kept int REFERENCES kept);
+    INSERT INTO kept SELECT n, 0 FROM generate_series(1, 5000) n`)
+  await writer.query(`BEGIN; UPDATE kept SET v = 1; DELETE FROM kept WHERE id = 4998; SELECT FROM kept WHERE id = 4997 FOR UPDATE;
+    SAVEPOINT s; DELETE FROM kept WHERE id = 4996; ROLLBACK TO s`)
+  const check = async (client: pg.Client): Promise<void> => {
+    await client.query(`SET lock_timeout = '50ms'`)
+    expect(await refused(client.query('INSERT INTO refers VALUES (4999)'))).toBe('done')
+    for (const statement of [
+      'INSERT INTO refers VALUES (4998)',
+      'INSERT INTO refers VALUES (4997)',
+      'UPDATE kept SET v = 2 WHERE id = 4996',
+      'UPDATE kept SET v = 2 WHERE id = 4995',
+    ])
+      expect(await refused(client.query(statement)), statement).toMatch(/^55P03/)
+  }
+  await check(other)
+  await writer.query(`PREPARE TRANSACTION 'large update'`)
+  const client = await restart()
+  await check(client)
+  await client.query(`ROLLBACK PREPARED 'large update'`)
+})

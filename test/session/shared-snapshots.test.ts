@@ -64,3 +64,37 @@ test('what PostgreSQL refuses', async () => {
   }
   await runScript(first, 'rollback;\n')
 })
+
+test('a serializable writer takes no snapshot from a reader, nor does one that would wait for a safe one', async () => {
+  await runScript(first, 'begin isolation level serializable read only;\n')
+  const name = (await lines(first, 'select pg_export_snapshot()')).at(-1)!
+  for (const [modes, answer] of [
+    [
+      '',
+      'ERROR:  0A000: a non-read-only serializable transaction cannot import a snapshot from a read-only transaction',
+    ],
+    ['read only deferrable', 'ERROR:  0A000: a snapshot-importing transaction must not be READ ONLY DEFERRABLE'],
+    ['read only', 'SET'],
+  ]) {
+    await runScript(second, `begin isolation level serializable ${modes};\n`)
+    expect((await lines(second, `set transaction snapshot '${name}'`)).at(-1)).toBe(answer)
+    await runScript(second, 'rollback;\n')
+  }
+  await runScript(first, 'rollback;\n')
+})
+
+test('a wait for a safe snapshot goes on after it was cancelled', async () => {
+  await runScript(first, 'create table u (a int);\nbegin isolation level serializable;\ninsert into u values (1);\n')
+  await runScript(
+    second,
+    'begin isolation level serializable read only deferrable;\nset local statement_timeout = 200;\nsavepoint s;\n',
+  )
+  for (let tries = 0; tries < 2; tries++) {
+    expect((await lines(second, 'table u')).at(-1)).toContain('57014')
+    await runScript(second, 'rollback to s;\n')
+  }
+  await runScript(first, 'commit;\n')
+  await runScript(second, 'set local statement_timeout = 0;\n')
+  expect((await lines(second, 'select count(*) from u')).at(-1)).toBe('0')
+  await runScript(second, 'commit;\n')
+})

@@ -250,7 +250,7 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     const kv = (await open(engine)) as LocalKv
     const bulk = begin(kv)
     for (let n = 0; n < 20_000; n++) write(bulk, n, `row ${n}`)
-    expect(kv.lockTables.rows.size).toBe(4096)
+    expect(kv.lockTables.rows.size).toBe(2 * 4096)
     expect(values(kv)).toEqual([])
 
     const other = begin(kv, { pid: 2 })
