@@ -8,8 +8,9 @@
  */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { hasByteEquality } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
-import { CONFLICT, collationPart, commonCollation, standingFor, typedLike } from '../../plan/collation.ts'
+import { CONFLICT, collationOf, collationPart, commonCollation, standingFor, typedLike } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { filtered, type Join, joinOf } from '../../plan/joins.ts'
 import { EMPTY_QUERY, type FromItem, NO_RELATION, type Query, type Relation, type Target } from '../../plan/query.ts'
@@ -48,6 +49,7 @@ import { isRepeatable } from '../repeatable.ts'
 import { columnsUsed } from '../scan/used.ts'
 import { hasIndexOn, type Pays } from './hash-or-probe.ts'
 import { withCtesInlined } from './inline-ctes.ts'
+import { tellsEqualsApart } from './pushdown.ts'
 
 /** A subquery that is nothing but FROM, WHERE and targets. */
 export function isSimple(level: Level, query: Query): boolean {
@@ -592,6 +594,19 @@ function mayFilterLater(level: Level, query: Query): boolean {
   )
 }
 
+/** Of values that are equal to it DISTINCT keeps one, which shows where they are compared more finely. */
+function hasNeedlessDistinct(
+  { shared: { catalog } }: Level,
+  inner: Query,
+  { link }: Expression & { kind: 'subquery' },
+): boolean {
+  return (
+    inner.distinct.kind === 'all' &&
+    inner.targets.every(({ expression }) => hasByteEquality(catalog, collationOf(expression))) &&
+    !(link.kind === 'any' && link.right.some((each) => tellsEqualsApart(catalog, each)))
+  )
+}
+
 function toJoin(
   level: Level,
   query: Query,
@@ -604,7 +619,7 @@ function toJoin(
   const exists = e.link.kind === 'exists'
   const plain: Query = exists
     ? forExists(level, inner)
-    : { ...inner, orderBy: [], distinct: inner.distinct.kind === 'all' ? { kind: 'none' } : inner.distinct }
+    : { ...inner, orderBy: [], distinct: hasNeedlessDistinct(level, inner, e) ? { kind: 'none' } : inner.distinct }
   const isPlain =
     isSimple(level, { ...plain, targets: plain.targets.filter((target) => !target.junk) }) && !drawsSample(plain)
   if (!isPlain && !givesKeys(level, query, e)) return undefined

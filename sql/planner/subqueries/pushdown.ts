@@ -105,7 +105,7 @@ function mayPrecedeGroups({ shared: { catalog } }: Level, { relations }: Query, 
 }
 
 /** Read as plain text, a citext differs from others of its group. So does a text without its nondeterministic collation. */
-const tellsEqualsApart = (catalog: Catalog, e: Expression): boolean =>
+export const tellsEqualsApart = (catalog: Catalog, e: Expression): boolean =>
   some(
     e,
     (node) =>

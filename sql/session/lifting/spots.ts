@@ -23,6 +23,9 @@ export interface Spot {
 const COMPARISONS = new Set(['=', '<>', '<', '<=', '>', '>=', 'BETWEEN', 'NOT BETWEEN'])
 const COMPARING_KINDS = new Set(['AEXPR_OP', 'AEXPR_IN', 'AEXPR_OP_ANY', 'AEXPR_BETWEEN', 'AEXPR_NOT_BETWEEN'])
 const ARITHMETIC = new Set(['+', '-', '*', '/', '%'])
+/** A subquery among these keys is found again in the other clauses by being equal, which it is not with other parameters. */
+const KEYS = ['groupClause', 'sortClause', 'distinctClause', 'windowClause', 'agg_order']
+const MATCHED = [...KEYS, 'targetList', 'havingClause', 'args']
 const DISTANCES = new Set(['<->', '<=>', '<#>', '<+>'])
 /** A longer list is better searched as a constant, unless an index answers it. */
 const PLAIN_LIST_MAX = 64
@@ -74,9 +77,10 @@ class Finder {
 
   clauses(tree: unknown): void {
     if (!isBranch(tree)) return
+    const isMatched = KEYS.some((name) => hasSubquery(tree[name]))
     for (const name in tree) {
       // ON CONFLICT (…) WHERE names an index.
-      if (name === 'infer') continue
+      if (name === 'infer' || (isMatched && MATCHED.includes(name))) continue
       const field = tree[name]
       if (name === 'whereClause' || name === 'quals') this.#condition(field as Node)
       else if (name === 'valuesLists') this.#values(field as Node[], true, IN_ROW)
@@ -143,6 +147,14 @@ function eachNode(tree: unknown, visit: (node: Node) => void): void {
   if (!isBranch(tree)) return
   visit(tree as Node)
   for (const name in tree) eachNode(tree[name], visit)
+}
+
+function hasSubquery(tree: unknown): boolean {
+  let has = false
+  eachNode(tree, (node) => {
+    has ||= 'SubLink' in node
+  })
+  return has
 }
 
 function columnsIn(tree: Node): string[] {
