@@ -195,8 +195,8 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   if (!readOnly) giveIdentifier(kv)
   const catalogs = await openCatalogStore(kv, { osUser: options.osUser, readOnly })
   if (options.firstPassword !== undefined && !isReplica) await giveFirstPassword(kv, catalogs, options)
-  if (options.spillFolder !== undefined) spillTo(options.spillFolder)
   const node = new Node(kv, catalogs, settings, options)
+  if (options.spillFolder !== undefined) node.stopSpilling = spillTo(options.spillFolder)
   // What the primary has changed is read anew, before anybody can see rows that need it.
   const reload: Follower = (at, changes) => {
     for (const { transaction, running } of node.backends.values()) transaction.keepCatalog(running)
@@ -232,6 +232,7 @@ async function giveFirstPassword(kv: Kv, catalogs: CatalogStore, options: Databa
 }
 
 class Node implements EmbeddedDatabase, Server {
+  stopSpilling: (() => void) | undefined
   readonly kv: Kv
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
@@ -675,6 +676,7 @@ class Node implements EmbeddedDatabase, Server {
       if (!backend.running) await backend.close()
     }
     await this.threads?.close()
+    this.stopSpilling?.()
     // In a cluster another node may have taken over; a statement that still runs may take a number.
     if (this.cluster === undefined && !this.#isAnyRunning) settleSequences(this.kv)
     await this.vectors.close()

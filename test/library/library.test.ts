@@ -786,3 +786,12 @@ test('a guest that closes takes its open transaction along', async () => {
   await expect(transaction).rejects.toThrow()
   expect(await host.execute('INSERT INTO t VALUES (1)')).toBe(1)
 })
+
+test('a sort goes through files after another store of the program was closed and removed', async () => {
+  const folder = temporaryFolder()
+  const db = await open()
+  await (await Database.open(folder)).close()
+  rmSync(folder, { recursive: true })
+  const sorted = 'SELECT md5(n::text) FROM generate_series(1, 20000) n ORDER BY 1 OFFSET 19999'
+  expect(await db.query(`SET work_mem = '64kB'; ${sorted}`)).toHaveLength(1)
+})

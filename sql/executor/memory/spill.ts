@@ -461,10 +461,15 @@ export function closeSpills(x: Execution): void {
   for (const file of (x.kept.get(OPEN) as Set<SpillFile> | undefined) ?? []) file.close()
 }
 
-let folder = tmpdir()
-/** For the whole process: one database server has one place for them. */
-export function spillTo(path: string): void {
-  folder = path
+const folders = [tmpdir()]
+/** For the whole process, until what it gives is called: a program may have several stores, and remove one that it has closed. */
+export function spillTo(path: string): () => void {
+  folders.push(path)
+  let isUsed = true
+  return () => {
+    if (isUsed) folders.splice(folders.lastIndexOf(path), 1)
+    isUsed = false
+  }
 }
 
 /** Rows written once, then read any number of times. The file is made when the first chunk is full. */
@@ -495,7 +500,7 @@ export class SpillFile {
     this.#bytesMax = x.spillBytesMax ?? Number.POSITIVE_INFINITY
   }
   #create(): number {
-    const path = join(folder, `alopex-${process.pid}-${randomUUID()}`)
+    const path = join(folders.at(-1)!, `alopex-${process.pid}-${randomUUID()}`)
     try {
       const fd = openSync(path, 'wx+', 0o600)
       unlinkSync(path)
