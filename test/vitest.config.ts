@@ -1,8 +1,10 @@
 /**
- * Every test file in a process of its own, three at a time: two cores must be enough, and tests of clusters often wait. The
+ * Three test files at a time, most in a process of their own: two cores must be enough, and tests of clusters often wait. The
  * limits only end what hangs: no test passes or fails by how fast the machine is.
  */
-import { defineConfig } from 'vitest/config'
+import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { isLong } from './support/rounds.ts'
+import { sharingFiles } from './support/shared-workers.ts'
 import { strippedSources } from './support/stripped-sources.ts'
 
 // PGHOST and its kin would send the commands under test to a server of the developer's own.
@@ -10,15 +12,33 @@ for (const name of Object.keys(process.env)) if (/^PG[A-Z]/.test(name)) delete p
 // Each of some thousand processes would read them as it starts, and none leaves this machine.
 delete process.env.NODE_EXTRA_CA_CERTS
 
+const ALL = ['test/**/*.test.ts']
+/** With these, modules are replaced for each file, or a cluster is shared. */
+const isVaried = process.env.ALOPEX_TEST_RANGE_ROWS !== undefined || process.env.TEST_NODES !== undefined
+const sharing = sharingFiles()
+const projects = [
+  { extends: true, test: { name: 'apart', include: ALL, exclude: sharing } },
+  { extends: true, test: { name: 'together', include: sharing, isolate: false } },
+] satisfies TestProjectInlineConfiguration[]
+
 export default defineConfig({
   // support/tiny-ranges.ts replaces a module, which only Vitest's own loader can.
   plugins: process.env.ALOPEX_TEST_RANGE_ROWS === undefined ? [strippedSources] : [],
   test: {
-    setupFiles: ['test/support/parser.ts', 'test/support/properties.ts', 'test/support/tiny-ranges.ts'],
+    setupFiles: [
+      'test/support/parser.ts',
+      'test/support/properties.ts',
+      'test/support/tiny-ranges.ts',
+      'test/support/late-optimizer.ts',
+    ],
     globalSetup: ['test/support/shared-cluster.ts'],
-    include: ['test/**/*.test.ts'],
-    // Whatever cores the machine has; tests of more threads ask for them.
-    env: { ALOPEX_THREADS: '1' },
+    ...(isVaried ? { include: ALL } : { projects }),
+    env: {
+      // Whatever cores the machine has; tests of more threads ask for them.
+      ALOPEX_THREADS: '1',
+      // The flag is that of Node.js 20.
+      ...(!isLong && process.versions.v8.startsWith('11.') && { ALOPEX_TEST_OPTIMIZER_TICKS: '60' }),
+    },
     pool: 'forks',
     // Those that share a cluster take turns.
     maxWorkers: process.env.TEST_NODES === undefined ? 3 : 1,

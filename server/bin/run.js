@@ -19,8 +19,10 @@ const { builtScript, lastJoined, ROOT } = require('./script-file.cjs')
 
 const MAPS = process.env.ALOPEX_SOURCE_MAPS === '1'
 const HEAP_GROWTH_PERCENT = 100
-/** 0: V8 decides. */
-let heapGrowthPercent = 0
+/** A test's server lives for seconds, and would spend half of its processor time on optimizing code that it hardly runs again. */
+const TICKS = process.env.ALOPEX_TEST_OPTIMIZER_TICKS
+const USUAL_TICKS = 3
+let hasStarted = false
 let unkept
 
 /**
@@ -28,8 +30,13 @@ let unkept
  * of its time in them. Set once the program has started, because compiled code, Node's own too, is refused under other flags.
  */
 export function collectLessOften() {
-  heapGrowthPercent = HEAP_GROWTH_PERCENT
-  setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`)
+  hasStarted = true
+  setFlags(true)
+}
+
+function setFlags(areOwn) {
+  setFlagsFromString(`--heap-growing-percent=${areOwn ? HEAP_GROWTH_PERCENT : 0}`)
+  if (TICKS !== undefined) setFlagsFromString(`--ticks-before-optimization=${areOwn ? TICKS : USUAL_TICKS}`)
 }
 
 /** Runs `entry` (a source's path from the root) and gives its exports. */
@@ -53,10 +60,10 @@ export function keepCode() {
   if (unkept === undefined) return
   // Also because code that was kept under other flags is refused.
   setFlagsFromString('--flush-bytecode')
-  setFlagsFromString('--heap-growing-percent=0')
+  setFlags(false)
   unkept()
   unkept = undefined
-  setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`)
+  setFlags(hasStarted)
 }
 
 /** A checkout whose development dependencies were removed runs what `npm ci` built, as the package does. */

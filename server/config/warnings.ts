@@ -133,7 +133,12 @@ export function warnOfSettings({ settings, settingOrigins }: Pick<Config, 'setti
 }
 
 /** For the tests and benchmarks, and for builds. */
-const OTHER_VARIABLES = ['ALOPEX_UNSAFE_NO_SYNC', 'ALOPEX_BUILD_VERBOSE', 'ALOPEX_BENCH_FOLDER']
+const OTHER_VARIABLES = [
+  'ALOPEX_UNSAFE_NO_SYNC',
+  'ALOPEX_TEST_OPTIMIZER_TICKS',
+  'ALOPEX_BUILD_VERBOSE',
+  'ALOPEX_BENCH_FOLDER',
+]
 const TYPING_ERRORS_MAX = 3
 
 /** Variables that look like options and are none. */

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { program } from '../support/doors.ts'
+import { isLong } from '../support/rounds.ts'
 import { Books, type Holdings, noteOf, transferOf } from './books.ts'
 import { trendOf } from './trend.ts'
 
@@ -50,7 +51,8 @@ test('a saw that has warmed up is level, and one that climbs is not', () => {
   ).toBe(true)
 })
 
-test('the ladder, with a few writes on each rung', { timeout: LIMIT_MS }, async () => {
+// Its rungs are those of library/ladder.test.ts and docs/topologies.test.ts.
+test.runIf(isLong)('the ladder, with a few writes on each rung', { timeout: LIMIT_MS }, async () => {
   const { code, out, err } = await program(process.execPath, [
     '--import',
     'tsx',

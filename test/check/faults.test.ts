@@ -3,13 +3,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Level } from '../../cluster-cli/check/list-append.ts'
 import { chance } from '../concurrency/random.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
+import { isLong, rounds } from '../support/rounds.ts'
 import { FAULTS, runCycle } from './faults.ts'
 import { Nodes } from './nodes.ts'
 
 const LEVELS: readonly Level[] = ['read committed', 'repeatable read', 'serializable']
 
-/** Each fault at each level. */
-const CYCLES = FAULTS.length * LEVELS.length
+/** Each fault once, or at each level. */
+const CYCLES = FAULTS.length * rounds(1, LEVELS.length)
 
 describe.each([
   { name: 'a primary with replicas', isDistributed: false },
@@ -33,7 +34,7 @@ describe.each([
         number,
         fault,
         level: LEVELS[number % 3]!,
-        policy: number < FAULTS.length && !isDistributed ? 'sync' : 'semi-sync',
+        policy: (isLong ? number < FAULTS.length : number % 2 === 0) && !isDistributed ? 'sync' : 'semi-sync',
         chance: chance(number),
       })
       expect(found).toEqual([])

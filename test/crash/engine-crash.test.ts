@@ -10,8 +10,9 @@ import { afterAll, expect, test } from 'vitest'
 import { rowsOf } from '../../storage/engine/page.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { key, timestamp } from '../../storage/keys/brand.ts'
+import { rounds } from '../support/rounds.ts'
 
-const CYCLES = 10
+const CYCLES = rounds(4, 10)
 const KILL_AFTER_MS_MAX = 400
 
 const path = mkdtempSync(join(tmpdir(), 'engine-crash-'))

@@ -3,10 +3,11 @@
  * transaction that was acknowledged, and each one whole.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { rounds } from '../support/rounds.ts'
 import { startAlopex, type TestServer, THREADINGS } from '../support/server.ts'
 import { type Book, compare, openBook, write } from './writers.ts'
 
-const CYCLES = 40
+const CYCLES = rounds(12, 40)
 const SAMPLE_CYCLES = 4
 const KILL_AFTER_MS_MAX = 250
 /** 40 s on two free cores. */

@@ -6,6 +6,7 @@ import { UNFINISHED } from '../../server/cluster/store/pieces.ts'
 import type { ClusterNode } from '../../server/http/cluster.ts'
 import { connect, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
+import { rounds } from '../support/rounds.ts'
 import { freePort, type TestServer } from '../support/server.ts'
 
 const divide = (at: TestServer, endpoint: string, more = {}) =>
@@ -303,7 +304,7 @@ test("a replica's door says to try again only where nothing was written", { time
   const refused: number[] = []
   let [next, failures] = [0, 0]
   const write = async (): Promise<void> => {
-    while (failures < 60) {
+    while (failures < rounds(20, 60)) {
       const id = next++
       const { status } = await query(b, `insert into t values (${id})`)
       if (status !== 200) failures++
@@ -311,7 +312,7 @@ test("a replica's door says to try again only where nothing was written", { time
     }
   }
   const writing = Promise.all([write(), write(), write()])
-  while (failures < 60)
+  while (failures < rounds(20, 60))
     await ending.query(
       `select pg_sleep(0.03); select pg_terminate_backend(pid) from pg_stat_activity where query like 'insert%'`,
     )

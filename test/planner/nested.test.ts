@@ -1,10 +1,11 @@
 /** Generated queries inside each other (nested-queries.ts) give PostgreSQL's rows. `RUNS` and `SEED` ask for others. */
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { rounds } from '../support/rounds.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 import { nestedQuery, TABLES } from './nested-queries.ts'
 
-const [FIRST, RUNS] = [Number(process.env.SEED ?? 1), Number(process.env.RUNS ?? 400)]
+const [FIRST, RUNS] = [Number(process.env.SEED ?? 1), Number(process.env.RUNS ?? rounds(150, 400))]
 /** Some multiply the long table's rows. They are left out where PostgreSQL expects much work. */
 const COST_MAX = 3000
 

@@ -5,6 +5,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
+import { rounds } from '../support/rounds.ts'
 
 const WRITERS = 3
 const ROWS = 8
@@ -123,6 +124,6 @@ test('an index of terms finds at every snapshot what a scan finds', { timeout: 3
         await server.close()
       },
     ),
-    { numRuns: 12 },
+    { numRuns: rounds(5, 12) },
   )
 })

@@ -6,9 +6,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { type Chance, chance } from '../concurrency/random.ts'
 import * as wire from '../server/raw-client.ts'
 import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
+import { rounds } from '../support/rounds.ts'
 import type { TestServer } from '../support/server.ts'
 
-const SEEDS = Number(process.env.SEEDS ?? 80)
+const SEEDS = Number(process.env.SEEDS ?? rounds(30, 80))
 const STATEMENTS = [
   'select count(*) from t',
   'select 1 / count(*) from t where n < 0',

@@ -13,6 +13,7 @@ import { shapeOf } from '../../sql/session/lifting/shape.ts'
 import { filled } from '../../sql/session/lifting/trial.ts'
 import type { Field, Sink } from '../../sql/session/session.ts'
 import type { SqlError } from '../../sql/types/error.ts'
+import { rounds } from '../support/rounds.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let embedded: Embedded
@@ -304,7 +305,7 @@ const statement = fc.oneof(
 
 describe('lifted literals', () => {
   test('any statement answers as with its literals in place', async () => {
-    await fc.assert(fc.asyncProperty(statement, same), { numRuns: Number(process.env.RUNS ?? 600) })
+    await fc.assert(fc.asyncProperty(statement, same), { numRuns: Number(process.env.RUNS ?? rounds(200, 600)) })
   })
 
   test.each([

@@ -1,9 +1,10 @@
 /** Storms over the real log, ranges and transactions, each told by its seed. More: `npx tsx test/sim/storms.ts 100000`. */
 import { expect, test } from 'vitest'
 import { LIMIT_MS } from '../support/cluster.ts'
+import { rounds } from '../support/rounds.ts'
 import { type Mistake, storm } from './storm.ts'
 
-const SEEDS = 300
+const SEEDS = rounds(60, 300)
 
 test(
   `${SEEDS} storms: registers stay linearizable, and the nodes serve again`,

@@ -6,6 +6,7 @@ import { Audit } from '../../sql/vector/live/audit.ts'
 import { Calibration } from '../../sql/vector/live/calibration.ts'
 import { graphJudge } from '../../sql/vector/live/judge.ts'
 import { random } from '../bench/vector/vector-data.ts'
+import { isLong } from '../support/rounds.ts'
 import { openDatabaseOver } from './database.ts'
 
 const QUERIES = 250
@@ -220,7 +221,7 @@ describe('a calibration', () => {
     }
   })
 
-  test.each(['none', 'f16'])(
+  test.each(isLong ? ['none', 'f16'] : ['none'])(
     'learns from queries that are harder than stored vectors: %s',
     { timeout: 400_000 },
     async (quantization) => {

@@ -5,6 +5,7 @@
 import fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
+import { rounds } from '../support/rounds.ts'
 
 const ROWS = 400
 
@@ -139,7 +140,7 @@ async function compare(effort: number, check: (found: string, exact: string, tex
         await ask(fill)
         return true
       }),
-      { numRuns: 25, endOnFailure: true },
+      { numRuns: rounds(10, 25), endOnFailure: true },
     )
     expect(indexed / asked).toBeGreaterThan(0.3)
   } finally {

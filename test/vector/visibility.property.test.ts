@@ -11,9 +11,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { SqlError } from '../../sql/types/error.ts'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
 import { openGraphs } from '../../sql/vector/graphs.ts'
+import { rounds } from '../support/rounds.ts'
 import { type Database, openDatabaseOver } from './database.ts'
 
-const RUNS = Number(process.env.VISIBILITY_RUNS ?? 6)
+const RUNS = Number(process.env.VISIBILITY_RUNS ?? rounds(3, 6))
 const ROWS = 260
 
 // ---- a world in which nothing is done at once
