@@ -282,3 +282,6 @@ export class Figure {
     this.numbers = numbers
   }
 }
+
+/** Of what `Type.hashKey` gives: as in a Set, NaN is itself, and both zeros are one. */
+export const isSameKey = (a: unknown, b: unknown): boolean => a === b || Object.is(a, b)

@@ -148,7 +148,7 @@ async function lockFieldReaders(
   return readers
 }
 
-/** Only its length or scale changes: what was bound to it stays right. */
+/** Only its length or scale changes: what was bound to it can still be run, with the scale that it had. */
 const readsAlike = (column: ColumnRow, target: Retyping['target']): boolean =>
   column.type === target.type && column.collation === target.collation
 

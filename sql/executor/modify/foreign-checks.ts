@@ -14,7 +14,7 @@ import { relationLock } from '../../catalog/lock-names.ts'
 import { membersOf, partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import type { Row } from '../../types/value.ts'
+import { isSameKey, type Row } from '../../types/value.ts'
 import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
 import { type ForeignKey, foreignKeyOf, type IndexPath, type ParentPlace, pick } from './foreign-key.ts'
 import { sameValue } from './modify-table.ts'
@@ -97,7 +97,8 @@ function* findParent(x: Execution, fk: ForeignKey, values: Row, verified: Set<Ke
   const { path } = place
   const key = parentKey(x, path, converted)
   if (key === undefined) return false
-  if (verified?.has(key)) return true
+  // Another value may have been converted to this key.
+  if (fk.sameTypes && verified?.has(key)) return true
   x.txn.noteRead(key)
   const isThere = yield* lockParent(x, fk, place, key, values)
   if (isRebuilt(x, fk, path)) {
@@ -291,7 +292,7 @@ export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: R
   const same = now.every(
     (value, i) =>
       value === values[i] ||
-      (value !== null && values[i] !== null && run[i] !== undefined && run[i]!(value) === run[i]!(values[i]!)),
+      (value !== null && values[i] !== null && run[i] !== undefined && isSameKey(run[i]!(value), run[i]!(values[i]!))),
   )
   if (!same) return
   const current = yield* lockParentTables(x, fk, values)

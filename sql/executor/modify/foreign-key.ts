@@ -13,9 +13,10 @@ import { hasByteEquality, keyHasEquality, referencedCollations } from '../../cat
 import { domainDefault } from '../../catalog/types/domains.ts'
 import { type Relabelling, relabelling } from '../../catalog/types/parts.ts'
 import type { Expression } from '../../plan/expression.ts'
+import { createByteWriter } from '../../types/bytes.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
-import type { Row, Value } from '../../types/value.ts'
+import { isSameKey, type Row, type Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compileValue } from '../expression/compile.ts'
 import { bindNullSafe, type Callable, callSite } from '../expression/functions.ts'
@@ -204,7 +205,7 @@ export class ForeignKey {
       return (parent, child) => {
         for (let i = 0; i < keys.length; i++) {
           const [a, b] = [parent[i]!, child[i]!]
-          if (a === null || b === null || (a !== b && (keys[i] === undefined || keys[i]!(a) !== keys[i]!(b))))
+          if (a === null || b === null || (a !== b && (keys[i] === undefined || !isSameKey(keys[i]!(a), keys[i]!(b)))))
             return false
         }
         return true
@@ -326,10 +327,17 @@ function converted(x: Execution, from: Oid, to: Oid, typmod: number, value: Valu
       : undefined)
   const result = through === undefined ? value : through(value)
   if (result === null || (through !== undefined && typmod === -1 && to === base)) return result
-  return x.catalog
-    .type(to)
-    .input(x.catalog.type(through === undefined ? from : base).output(result, x.context), typmod, x.context)
+  const [given, wanted] = [x.catalog.type(through === undefined ? from : base), x.catalog.type(to)]
+  if (given.oid !== base || !isPrintedBySettings(x.catalog, base))
+    return wanted.input(given.output(result, x.context), typmod, x.context)
+  const bytes = createByteWriter(32)
+  given.send(result, bytes, x.context)
+  return wanted.receive(bytes.buffer, 0, bytes.length, typmod, x.context)
 }
+
+/** Dates, times, ranges and floats: such a text may be read as another value. */
+const isPrintedBySettings = (catalog: Catalog, type: Oid): boolean =>
+  'DTR'.includes(catalog.typeRow(type)!.category) || type === OID.float4 || type === OID.float8
 
 export const pick = (row: Row, positions: readonly number[]): Row => positions.map((at) => row[at]!)
 

@@ -54,6 +54,7 @@ type Event =
 
 type LateCheck = (x: Execution) => Waits<void>
 
+const KEY_TRIGGERS = 'RI_ConstraintTrigger_'
 /** Parents known to be there, by constraint: asked once a statement. */
 const VERIFIED_MAX = 10_000
 /** Events kept before those that may be checked early are. */
@@ -122,16 +123,18 @@ export class ForeignQueue {
   }
 
   inserted(writer: TableWriter, key: Key, row: Row): void {
+    const first = this.#events.length
     for (const constraint of writer.foreignKeys)
       if (this.#fires(writer, constraint, 'child-insert')) this.#child(writer, constraint, key, row)
-    this.#tell(this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row))
+    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row))
     if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
   }
 
   /** `isOwn`: the transaction itself has written `old`. */
   updated(writer: TableWriter, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
+    const first = this.#events.length
     this.#referencesChanged(writer, old, newKey, row, isOwn)
-    this.#tell(this.#triggers(writer)?.after(this.#named!, 'update', old, row))
+    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'update', old, row))
     this.#gather(writer, 'update', old, row)
   }
 
@@ -163,10 +166,11 @@ export class ForeignQueue {
 
   /** `moves`: the row goes to another partition. Only foreign keys to this very partition lose it. */
   deleted(writer: TableWriter, old: Row, moves: boolean): void {
+    const first = this.#events.length
     for (const { table, constraint } of writer.referencing)
       if ((!moves || constraint.parent === undefined) && this.#fires(writer, constraint, 'parent-delete'))
         this.#parent(this.#foreignKey(table, constraint), old, undefined)
-    this.#tell(this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined))
+    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined))
     if (!moves) this.#gather(writer, 'delete', old, undefined)
   }
 
@@ -188,6 +192,17 @@ export class ForeignQueue {
   }
   #tell(happened: Happened | undefined): void {
     if (happened !== undefined) this.#events.push(happened)
+  }
+
+  /** Triggers fire by their names, and those of a row's foreign keys, whose events lie from `first` on, have names too. */
+  #tellAround(first: number, happened: Happened | undefined): void {
+    if (happened === undefined) return
+    const { triggers } = happened
+    const before =
+      first === this.#events.length ? 0 : triggers.findLastIndex(({ trigger }) => trigger.name < KEY_TRIGGERS) + 1
+    if (before > 0) this.#events.splice(first, 0, { ...happened, triggers: triggers.slice(0, before) })
+    if (before < triggers.length)
+      this.#events.push(before === 0 ? happened : { ...happened, triggers: triggers.slice(before) })
   }
 
   lateUnique(table: TableWriter, index: IndexWriter, bare: Key, values: Row): void {
@@ -260,6 +275,8 @@ export class ForeignQueue {
     } catch (error) {
       if (!(error instanceof SqlError && error.code === '23503') || events.length - at >= POSTPONED_MAX) throw error
     }
+    // Later rows' triggers and functions may take parents away.
+    this.#verified = undefined
     this.#kept = this.#events.length
     this.#isPostponed = at < events.length
     for (; at < events.length; at++) this.#events.push(events[at]!)

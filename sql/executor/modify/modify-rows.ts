@@ -290,6 +290,8 @@ export class TableRun {
   /** The lock of a new row's key was waited for: whoever held it may have put the key. */
   #waited = false
   readonly #watched: boolean
+  /** By a function in a view's check or a trigger's WHEN: a key that was free may be taken. */
+  #isWrittenBehindRows = false
   readonly #excludes: boolean
   #exclusions: Map<IndexRun, ExclusionRun> | undefined
   /** The row that is being updated was written by this transaction. */
@@ -403,7 +405,7 @@ export class TableRun {
   insert(row: Row, key: Key, isNew: boolean): Promise<unknown> | undefined {
     if (this.#stage === 0) {
       if (this.#primaryKey !== undefined) {
-        const isLooked = this.#waited || !isNew
+        const isLooked = this.#waited || !isNew || this.#isWrittenBehindRows
         const waiting = isLooked ? this.#claimKey(row, key) : this.#lockNew(key)
         this.#waited = waiting !== undefined
         if (waiting !== undefined) return waiting
@@ -425,8 +427,11 @@ export class TableRun {
     this.#change.insert()
     this.#queue.versions?.push(this.versionAt(key))
     if (this.triggers?.readsVersions === true) this.triggers.versions = { old: undefined, new: this.versionAt(key) }
+    if (!this.#watched && !this.#asksViews) return undefined
+    const { written } = this.#txn
     if (this.#watched) this.#queue.inserted(this.writer, key, row)
     if (this.#asksViews) this.checkViews?.(row, this.writer.table.oid)
+    this.#isWrittenBehindRows ||= this.#txn.written !== written
     return undefined
   }
 
@@ -667,7 +672,7 @@ export class TableRun {
     for (const attribute of attributes) {
       const at = position[attribute]!
       // The same object or primitive: anything else may be equal in order and yet be written differently.
-      if (at >= 0 && old[at] !== row[at]) return true
+      if (at >= 0 && !Object.is(old[at], row[at])) return true
     }
     return false
   }

@@ -32,6 +32,7 @@ import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { imageOf } from '../../types/record/record.ts'
 import type { Value } from '../../types/value.ts'
+import { isSameKey } from '../../types/value.ts'
 import { type VectorEntry, vectorEntry } from '../../vector/entry.ts'
 import type { Compiled, CompileEnv } from '../env.ts'
 import { compilePredicate, compileRow, compileValue } from '../expression/compile.ts'
@@ -198,7 +199,7 @@ export function sameValue({ layout }: TableWriter, attribute: number, a: Value, 
   if (a === b || Object.is(a, b)) return true
   if (a === null || b === null) return false
   const { hashKey, compare } = layout.slots[attribute - 1]!.type!
-  if (hashKey !== undefined) return hashKey(a) === hashKey(b)
+  if (hashKey !== undefined) return isSameKey(hashKey(a), hashKey(b))
   return compare !== undefined && compare(a, b) === 0
 }
 

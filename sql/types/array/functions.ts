@@ -8,7 +8,7 @@ import { sqlError } from '../error.ts'
 import { bound, type CallInfo, type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
 import { Pieces } from '../text/long.ts'
 import type { Type, TypeContext } from '../type.ts'
-import { ArrayValue, type Value } from '../value.ts'
+import { ArrayValue, isSameKey, type Value } from '../value.ts'
 import { compareArrays } from './order.ts'
 import { elementCount } from './revised.ts'
 import { EMPTY_ARRAY, extended, preceded, shaped, tooManyDimensions } from './shape.ts'
@@ -33,7 +33,7 @@ export function orderOf(context: TypeContext, type: Type): (a: Value, b: Value) 
 function equalityOf(context: TypeContext, type: Type): (a: Value, b: Value) => boolean {
   const { compare, hashKey } = type
   if (compare) return (a, b) => compare(a, b) === 0
-  if (hashKey) return (a, b) => hashKey(a) === hashKey(b)
+  if (hashKey) return (a, b) => isSameKey(hashKey(a), hashKey(b))
   throw sqlError('42883', `could not identify an equality operator for type ${typeLabel(context, type.oid)}`)
 }
 
