@@ -68,6 +68,8 @@ export interface Note {
   readonly values?: Values
   /** Of the delete and the insert that a changed key makes: the other one's. */
   readonly otherKey?: string
+  /** Of such an insert: what was recorded under the other key. */
+  readonly carried?: Values
   /** Of a check. */
   readonly alteration?: Alteration
 }
@@ -283,7 +285,6 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
   const isWritten = isNew || notes.some(({ operation }) => operation !== 'check')
   const last = notes.at(-1)
-  const isMoved = inserted?.otherKey !== undefined
   let isChanged = isNew || changes.length > 0
   for (const [column, rule] of rules) {
     const value = values.get(column)
@@ -291,6 +292,7 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
     const shown = valueIn(draft.shown, column)
     const noted = changes.findLast((note) => note === inserted || note.columns?.includes(column) === true)
     const at = noted?.at ?? lastAt
+    const carried = inserted?.carried?.get(column)
     if (!isNew && noted === undefined) {
       if (shown === undefined && value !== null) {
         const known = valueIn(draft.writes, column)
@@ -319,7 +321,10 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
     else if (last?.operation === 'found' && last.columns?.includes(column) === true)
       restartCounter(draft, column, value, at, true)
     else if (!isNew && isDecimal(shown) && isDecimal(value)) count(draft, column, minus(value, shown), at)
-    else restartCounter(draft, column, value, at, isMoved || (isNew && inserted === undefined))
+    else if (isDecimal(carried) && isDecimal(value)) {
+      restartCounter(draft, column, carried, at, true)
+      count(draft, column, minus(value, carried), at)
+    } else restartCounter(draft, column, value, at, isNew && inserted === undefined)
     if (hadLost && rule !== 'last writer' && shown !== undefined) draft.keepAsLoser(column, shown)
   }
   if (isNew) draft.drop((write) => write.column === ROW)

@@ -61,16 +61,17 @@ export class Database extends Runner {
   }
 
   async #close(): Promise<void> {
+    const pool = this.pool as Pool
     const end = Date.now() + GRACE_MS
     this.#ending.abort()
     let timer: NodeJS.Timeout | undefined
     const overdue = new Promise((resolve) => {
       timer = setTimeout(resolve, GRACE_MS)
     })
-    await Promise.race([(this.pool as Pool).drain(), overdue])
+    await Promise.race([pool.drain(), overdue])
     clearTimeout(timer)
     await this.#place.close(Math.max(0, end - Date.now()))
     // A guest's sessions outlive its place.
-    await (this.pool as Pool).cutOff()
+    pool.cutOff()
   }
 }

@@ -78,7 +78,7 @@ export class Pool extends pg.Pool implements Target {
   }
 
   async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
-    if (this.#loss === TRANSACTION && ROLLBACK.test(text)) this.#loss = undefined
+    this.#forgiveRollback(text)
     let client = this.#atHand
     if (client === undefined || client.hasEnded || this.#loss !== undefined) client = await this.connect()
     else this.#atHand = undefined
@@ -97,6 +97,16 @@ export class Pool extends pg.Pool implements Target {
       else await this.#recover(client, had)
       throw error
     }
+  }
+
+  override query = ((...args: readonly [string | { text?: string }, ...unknown[]]): unknown => {
+    this.#forgiveRollback(typeof args[0] === 'string' ? args[0] : (args[0]?.text ?? ''))
+    return Reflect.apply(pg.Pool.prototype.query, this, args)
+  }) as pg.Pool['query']
+
+  /** Who rolls back need not be told that this has happened already. */
+  #forgiveRollback(text: string): void {
+    if (this.#loss === TRANSACTION && ROLLBACK.test(text)) this.#loss = undefined
   }
 
   /** After a failed statement, in a session that `had` something of earlier calls. */
@@ -229,9 +239,9 @@ export class Pool extends pg.Pool implements Target {
     if (!this.ending) await this.end()
   }
 
-  /** Whatever they still have open is rolled back. */
-  async cutOff(): Promise<void> {
-    await Promise.all(Array.from(this.#sessions, (client) => client.end()))
+  /** Whatever they still have open is rolled back. Not waited for: the process that has the store may be stopped. */
+  cutOff(): void {
+    for (const client of this.#taken) void client.end()
   }
 
   override end(): Promise<void>

@@ -48,14 +48,16 @@ export class Scope implements Target {
   async run(text: string, values: Values, isSingle = false): Promise<Outcome> {
     const scope = this.#ofCaller()
     while (scope.#inner !== undefined) await waitFor(scope.#inner)
-    if (scope.#isRolledBack || this.#isCallerRolledBack) throw ended()
+    if (scope.#isRolledBack) throw ended()
+    if (this.#isCallerRolledBack) throw ended(LATE)
     return (scope.#state === 'open' ? this.#session : scope.#around).run(text, values, isSingle)
   }
 
   async savepoint<T>(work: (scope: Scope) => Promise<T>): Promise<T> {
     const around = this.#ofCaller()
     while (around.#inner !== undefined) await waitFor(around.#inner)
-    if (around.#isRolledBack || around.#state !== 'open' || this.#isCallerRolledBack) throw ended()
+    if (around.#isRolledBack || around.#state !== 'open') throw ended()
+    if (this.#isCallerRolledBack) throw ended(LATE)
     let leave!: () => void
     around.#inner = new Promise((resolve) => {
       leave = resolve
@@ -133,4 +135,5 @@ export class Scope implements Target {
   }
 }
 
-const ended = (): Error => reported(sqlError('25P01', 'this transaction has ended'), 'ERROR')
+const LATE = 'this statement comes from work that was begun in a savepoint, which has been rolled back'
+const ended = (message = 'this transaction has ended'): Error => reported(sqlError('25P01', message), 'ERROR')

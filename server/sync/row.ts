@@ -23,7 +23,7 @@ import { withKeyChanges } from '../../replication/sync/key-changes.ts'
 import { hasOtherKeyOrder, withKeyOrder } from '../../replication/sync/key-order.ts'
 import { printHistory, readHistory } from '../../replication/sync/message.ts'
 import { joinCopies } from '../../replication/sync/spellings.ts'
-import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
+import { areEqual, isThere, type Values, valuesOf } from '../../replication/sync/values.ts'
 import {
   Entries,
   idOf,
@@ -50,6 +50,9 @@ const OF_ROW = 'table_name = $1 AND key = $2'
 /** An update of columns that do not sync, and of those that are generated from them, is no write that could outlive a peer's delete. */
 const staysHere = ({ operation, columns = [] }: Note, { except, rules }: Table): boolean =>
   operation === 'update' && columns.some((name) => except.includes(name)) && !columns.some((name) => rules.has(name))
+
+const isRenamedIn = (later: readonly Note[], { columns }: Note): boolean =>
+  later.some(({ alteration }) => alteration?.kind === 'renamed' && columns!.includes(alteration.column))
 
 export class SyncedRow {
   readonly key: string
@@ -128,13 +131,24 @@ export class SyncedRow {
       this.problem = current
       return
     }
-    this.#notes = notes.map(noteOf)
+    this.#notes = await this.#withCarried(notes.map(noteOf), table)
     this.#isRead = true
     this.current = current
-    const synced = this.#notes.filter((note) => !staysHere(note, table))
+    const synced = this.#notes.filter((note, at, all) => !staysHere(note, table) || isRenamedIn(all.slice(at), note))
     const recorded = record(this.#copy, synced, current, table.rules, this.#author)
     const ordered = withKeyOrder(recorded, this.#copy, table.key, this.#author)
     this.#copy = withKeyChanges(ordered, this.#notes, this.#author)
+  }
+
+  /** What was counted under a row's former key must not count again. */
+  async #withCarried(notes: readonly Note[], table: Table): Promise<readonly Note[]> {
+    const inserted = notes.findLast(({ operation }) => operation === 'insert')
+    if (inserted?.otherKey === undefined || ![...table.rules.values()].includes('counter')) return notes
+    const former = { table: table.name, key: inserted.otherKey }
+    const stored = (await readCopies(this.#step, [former])).get(idOf(former))?.[0]
+    if (stored === undefined) return notes
+    const carried = valuesOf(readHistory(JSON.parse(stored.shown ?? stored.history)).writes)
+    return notes.map((note) => (note === inserted ? { ...note, carried } : note))
   }
 
   get history(): History {

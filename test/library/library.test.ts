@@ -721,6 +721,9 @@ test('whichever call rolls back a transaction that was left open, its COMMIT fai
     await db.execute('BEGIN; INSERT INTO t VALUES (1)')
     await expect(fail()).rejects.toThrow()
     await expect(db.execute('COMMIT')).rejects.toMatchObject({ code: '08003' })
+    await db.pool.query('BEGIN; INSERT INTO t VALUES (1)')
+    await expect(fail()).rejects.toThrow()
+    await db.pool.query('ROLLBACK')
     expect(await db.query('TABLE t')).toEqual([])
   }
 })

@@ -38,6 +38,24 @@ test('a counter counts once under a changed key', async () => {
   expect(await agreed([a, b], "SELECT FROM alopex_conflicts WHERE column_name = 'n'")).toEqual([])
 })
 
+test('what is counted around a change of key adds up', async () => {
+  const [a, b] = await pair(
+    "CREATE TABLE t (id text PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = 'n')",
+  )
+  await a.sql("INSERT INTO t VALUES ('old', 30)")
+  await inSync(a)
+  await a.sql(
+    "UPDATE t SET id = 'new', n = n + 5; INSERT INTO t VALUES ('draft', 5); UPDATE t SET id = 'z' WHERE id = 'draft'",
+  )
+  await b.sql("UPDATE t SET id = 'new'; UPDATE t SET n = n + 7; INSERT INTO t VALUES ('z', 7)")
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE t ORDER BY id')).toEqual([
+    ['new', 42],
+    ['z', 12],
+  ])
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
 test('a column that does not sync brings no deleted row back', async () => {
   const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, title text, seen bool DEFAULT false,
     is_new bool GENERATED ALWAYS AS (NOT seen) STORED) WITH (alopex.sync = on, alopex.sync_except = 'seen')`)
@@ -48,6 +66,18 @@ test('a column that does not sync brings no deleted row back', async () => {
   await b.sql("UPDATE t SET seen = true, title = CASE id WHEN 2 THEN 'y' ELSE title END")
   await inSync(a)
   expect(await agreed([a, b], 'SELECT id, title FROM t')).toEqual([[2, 'y']])
+})
+
+test('a write beside one that does not sync stays one when its column is renamed', async () => {
+  const [a, b] = await pair(
+    "CREATE TABLE t (id int PRIMARY KEY, title text, seen bool) WITH (alopex.sync = on, alopex.sync_except = 'seen')",
+  )
+  await a.sql("INSERT INTO t VALUES (1, 'x')")
+  await inSync(a)
+  await a.sql("UPDATE t SET title = 'later', seen = true")
+  for (const node of [a, b]) await node.sql('ALTER TABLE t RENAME title TO name')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT name FROM t')).toEqual([['later']])
 })
 
 test('a set with bounds or dimensions keeps its elements when a peer adds one', async () => {
