@@ -124,6 +124,28 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'fresh', 'table t')).toBe('1\n')
   })
 
+  test('rows without a key are found together, and as many as have gone', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'unkeyed',
+      `CREATE TABLE t (place numeric, texts text COLLATE "POSIX", times json, nth char(3) COLLATE "C");
+      CREATE TABLE bare (); ALTER TABLE t REPLICA IDENTITY FULL; ALTER TABLE bare REPLICA IDENTITY FULL;
+      INSERT INTO t SELECT n / 3, 'x', '{ }', 'a' FROM generate_series(6, 6000) n; INSERT INTO bare SELECT FROM generate_series(1, 5);
+      INSERT INTO t VALUES (1.0, NULL, NULL, NULL), (1.00, NULL, NULL, NULL), (1.0, 'NULL', NULL, NULL), (1.0, '', 'null', '')`,
+    )
+    const live = migrate('unkeyed', '--live')
+    await live.isCurrent()
+    await run(
+      source,
+      'unkeyed',
+      `DELETE FROM t WHERE ctid IN (SELECT DISTINCT ON (place) ctid FROM t WHERE place > 1);
+      UPDATE t SET nth = 'b' WHERE place::text = '1.0' AND texts IS NULL; DELETE FROM bare WHERE ctid IN (SELECT ctid FROM bare LIMIT 2)`,
+    )
+    const seen = `SELECT count(*), md5(string_agg(t::text, ',' ORDER BY t::text)), (SELECT count(*) FROM bare) FROM t`
+    const expected = await run(source, 'unkeyed', seen)
+    await expect.poll(() => run(target, 'unkeyed', seen), { interval: 500 }).toBe(expected)
+    expect((await migrate('unkeyed', '--undo').ended).code).toBe(0)
+  })
+
   test('everything arrives once, the switch sends clients on, and can be undone', { timeout: LIMIT_MS }, async () => {
     await make('shop', BEFORE!)
     const live = migrate('shop', '--live')

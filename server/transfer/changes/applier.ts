@@ -17,6 +17,8 @@ import { mayTruncate } from './targets.ts'
 
 /** Of one statement, or one message of a COPY. */
 const ROWS_MAX = 500
+/** Of those that one scan looks for, in a table without a key. */
+const SCANNED_FOR_MAX = 10_000
 const AS_TEXT = { getTypeParser: () => String }
 
 interface Gathered {
@@ -88,8 +90,9 @@ export class Applier {
   }
 
   async #delete(table: Table, rows: readonly PartialRow[]): Promise<void> {
-    for (let at = 0; at < rows.length; at += ROWS_MAX) {
-      const some = rows.slice(at, at + ROWS_MAX)
+    const most = table.key.length === 0 ? SCANNED_FOR_MAX : ROWS_MAX
+    for (let at = 0; at < rows.length; at += most) {
+      const some = rows.slice(at, at + most)
       const conditions = conditionsFor(table, await this.#keyColumnsOf(table), some)
       const statements = conditions.map((where) => `DELETE FROM ONLY ${nameOf(table)} WHERE ${where}`)
       const results = [await this.#client.query(statements.join(';'))].flat()
@@ -107,15 +110,26 @@ const cellOf = (table: Table, row: PartialRow, name: string): string => row[tabl
 const keyOf = (table: Table, row: PartialRow): string =>
   JSON.stringify(table.key.length === 0 ? row : table.key.map((name) => cellOf(table, row, name)))
 
-/** A condition for that row; without a key, for one of those that are like it. */
-const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
-  key.length > 0
-    ? isRow(table, key, row)
-    : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, row)} LIMIT 1)`
+/**
+ * Without a key: a condition for as many of the rows that are alike as `rows` has of them. Texts are compared, as in `isRow`. The rows
+ * are one literal, since thousands would take seconds to plan.
+ */
+function areRows(table: Table, rows: readonly PartialRow[]): string {
+  const whole = (cells: readonly string[]): string =>
+    `ARRAY[${cells.map((cell) => `${cell}::text COLLATE "C"`).join(', ')}]::text[]::text COLLATE "C"`
+  const typed = table.types.map((type, place) => `CAST(cells ->> ${place} AS ${type})`)
+  const sent = `SELECT ${whole(typed)} AS texts FROM jsonb_array_elements(${literal(JSON.stringify(rows))}) one (cells)`
+  return `ctid IN (SELECT place FROM (
+    SELECT place, times, row_number() OVER (PARTITION BY texts) AS nth
+    FROM (SELECT ctid AS place, ${whole(table.columns.map(quoted))} AS texts FROM ONLY ${nameOf(table)}) here
+    JOIN (SELECT texts, count(*) AS times FROM (${sent}) sent GROUP BY texts) gone USING (texts)
+  ) alike WHERE nth <= times)`
+}
 
 function conditionsFor(table: Table, key: readonly KeyColumn[], rows: readonly PartialRow[]): readonly string[] {
   const [first, second] = key
-  if (first === undefined || second !== undefined) return rows.map((row) => isOneRow(table, key, row))
+  if (first === undefined) return [areRows(table, rows)]
+  if (second !== undefined) return rows.map((row) => isRow(table, key, row))
   const cells = rows.map((row) => cellOf(table, row, first.name))
   return [isAmong(first, cells)]
 }
