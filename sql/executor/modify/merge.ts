@@ -148,7 +148,11 @@ function* merged(merge: Merge, x: Execution): Steps {
           throw changedByTrigger(isShown ? 'update' : 'update or delete')
         }
         const old = row.length === live + 1 ? row : row.slice(0, live)
-        run.askPolicies?.(next === undefined ? 'to delete' : 'to update', old, holder.writer.table.oid)
+        if (run.askPolicies !== undefined) {
+          const { written } = x.txn
+          run.askPolicies(next === undefined ? 'to delete' : 'to update', old, holder.writer.table.oid)
+          if (x.txn.hasWrittenSince(key, written)) throw changedByTrigger('update or delete')
+        }
         const done = yield* change(run, place, key, old, next, isNewest)
         if (done === CHANGED) {
           // Somebody has changed the row: the clauses are asked from the first on, of its newest version or of none.

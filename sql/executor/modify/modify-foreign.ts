@@ -425,7 +425,7 @@ export class ForeignQueue {
       }
       const leaves = next !== undefined && whole !== run && !run.fits(next)
       if (wait === undefined && leaves) {
-        if ((yield* whole.move(run, key, from, next!, isNewest)) !== CHANGED) return
+        if ((yield* whole.move(run, key, from, next!, isNewest, true)) !== CHANGED) return
         wait = CHANGED
       }
       if (wait === undefined) {

@@ -751,16 +751,16 @@ export class TableRun {
   }
 
   /** Inserts one row, into its partition if there are any. The row as this table has it; undefined when a trigger leaves it out. */
-  *put(given: MutableRow): Generator<Pause, MutableRow | undefined, undefined> {
+  *put(given: MutableRow, isAction = false): Generator<Pause, MutableRow | undefined, undefined> {
     if (this.router !== undefined) {
       this.checkBound(given)
       const place = this.router.find(given)
-      const written = yield* this.partition(place).put(place.inside(given))
+      const written = yield* this.partition(place).put(place.inside(given), isAction)
       return written && asReturned(place, written)
     }
     const row = this.triggers === undefined ? given : yield* this.triggers.before('insert', undefined, given)
     if (row === undefined) return undefined
-    this.prepare(row, this.#queue.isMoving ? 'updated' : 'inserted')
+    this.prepare(row, isAction ? undefined : this.#queue.isMoving ? 'updated' : 'inserted')
     const key = this.newKey(row)
     for (let wait = this.insert(row, key, false); wait !== undefined; wait = this.insert(row, key, false))
       yield new Pause(wait)
@@ -770,6 +770,7 @@ export class TableRun {
   /**
    * A row of partition `from` that belongs to another now: it is deleted there, and inserted from this table on, which the
    * statement names. Rows are the partition's; what comes back is this table's. undefined: a trigger has left it out.
+   * `isAction`: of a foreign key, which the statement's policies and views do not bind.
    */
   *move(
     from: TableRun,
@@ -777,6 +778,7 @@ export class TableRun {
     old: Row,
     next: MutableRow,
     isNewest: boolean,
+    isAction = false,
   ): Generator<Pause, MutableRow | typeof CHANGED | undefined, undefined> {
     const { outside } = destination(this.writer.table, from.writer.table)
     // Its new partition may store what this one computes.
@@ -792,7 +794,7 @@ export class TableRun {
     if (wait === CHANGED) return CHANGED
     this.#txn.noteLeft(key)
     this.#queue.isMoving = true
-    const moved = yield* this.put(outside(next))
+    const moved = yield* this.put(outside(next), isAction)
     this.#queue.isMoving = false
     if (moved !== undefined) this.#queue.moved(this.writer, from.writer.table, outside(old as MutableRow), moved)
     else this.triggers?.gather('update', outside(old as MutableRow), undefined)
