@@ -2,7 +2,7 @@
 import type { Catalog } from '../../catalog/catalog.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { rewrite, sameExpression } from '../../plan/walk.ts'
+import { mapChildren, sameExpression } from '../../plan/walk.ts'
 import { isVolatileExpression } from '../effects.ts'
 import type { AggregateOfPlan, AggregatePlan, AggregateSite } from './accumulate.ts'
 
@@ -54,10 +54,13 @@ export function sitesOfSet(
 ): readonly AggregateSite[] {
   const positions = plan.sets?.[set]
   if (positions === undefined) return sites
-  const absent = plan.keys.filter((_, at) => !positions.includes(at))
-  const masked = (e: Expression): Expression => (absent.some((key) => sameExpression(key, e)) ? nullOf(e) : e)
+  // From the top: an absent key may be a part of one that is there.
+  const masked = (e: Expression): Expression => {
+    if (positions.some((at) => sameExpression(plan.keys[at]!, e))) return e
+    return plan.keys.some((key) => sameExpression(key, e)) ? nullOf(e) : mapChildren(e, masked)
+  }
   return sites.map((site, k) => {
-    const direct = plan.aggregates[k]!.directArgs.map((arg) => rewrite(arg, masked))
+    const direct = plan.aggregates[k]!.directArgs.map(masked)
     return direct.length === 0 ? site : { ...site, inputs: [...site.inputs.slice(0, -direct.length), ...direct] }
   })
 }

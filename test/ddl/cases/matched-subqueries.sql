@@ -20,3 +20,5 @@ create table spellings (c citext);
 insert into spellings values ('a'), ('A');
 select count(*) from (values ('a'::text), ('A')) v (x) where x in (select distinct c from spellings);
 select count(*) from (values ('a'::citext), ('A')) v (x) where x in (select distinct c from spellings);
+-- A key that is absent from a set is a part of one that is there.
+select a, a + b, rank(a + b) within group (order by x) from (values (1, 1, 1), (1, 1, 5), (1, 1, 9)) v (a, b, x) group by grouping sets ((a + b), (a)) order by 1;
