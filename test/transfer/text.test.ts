@@ -384,3 +384,11 @@ test('cells do not go into another column whose name differs only in its signs',
     expect((await load(`${header}\n1, 5\n`, {}, table)).rows).toEqual(['(1,,5)'])
   await expect(load('id,Price (€)\n1,5\n', {}, table)).rejects.toThrow('may be "Price $" or "Price €"')
 })
+
+test('times with a zone are read in the style of the file, also for a new table', async () => {
+  const text = 'id;at\n1;01.02.2024 10:00 +01:00\n2;NA\n3;2024-02-01T10:00:00,5Z\n'
+  expect(await load(text, {}, "SET timezone = 'UTC'; RESET datestyle")).toEqual({
+    types: 'id integer, at timestamptz',
+    rows: ['(1,"2024-02-01 09:00:00+00")', '(2,)', '(3,"2024-02-01 10:00:00.5+00")'],
+  })
+})

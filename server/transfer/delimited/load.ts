@@ -228,7 +228,7 @@ function conversion(
   if (/^(smallint|integer|bigint)\b/.test(type))
     return { take: (cell) => numberOf(cell, decimal)?.replace(ZERO_FRACTION, ''), what: 'number' }
   if (/^(numeric|real|double)\b/.test(type)) return { take: (cell) => numberOf(cell, decimal), what: 'number' }
-  if (/^(date|timestamp)\b/.test(type))
+  if (/^(date|timestamp|timestamptz)\b/.test(type))
     return {
       take: (cell) => momentOf(cell, days, daysWithPoints)?.text ?? PRINTED_MOMENT.exec(cell)?.[0],
       what: 'date',
