@@ -392,3 +392,9 @@ test('times with a zone are read in the style of the file, also for a new table'
     rows: ['(1,"2024-02-01 09:00:00+00")', '(2,)', '(3,"2024-02-01 10:00:00.5+00")'],
   })
 })
+
+test('an hour that contradicts its half of the day is no time', async () => {
+  const at = (time: string) => load(`id,at\n1,2024-01-01 ${time}\n`, {}, 'CREATE TABLE people (id int, at timestamp)')
+  for (const time of ['13:30 AM', '25:30 PM']) await expect(at(time)).rejects.toThrow('is no date')
+  for (const time of ['13:30 PM', '1:30 PM']) expect((await at(time)).rows).toEqual(['(1,"2024-01-01 13:30:00")'])
+})

@@ -116,7 +116,8 @@ function momentFrom(parts: Parts, day: number, month: number): Moment | undefine
   const text = `${String(year).padStart(4, '0')}-${two(month)}-${two(day)}`
   if (parts.hour === undefined) return { text, kind: 'date' }
   let hour = Number(parts.hour)
-  if (parts.half !== undefined) hour = (hour % 12) + (/^p/i.test(parts.half) ? 12 : 0)
+  if (hour > 12 && /^a/i.test(parts.half ?? '')) return undefined
+  if (hour <= 12 && parts.half !== undefined) hour = (hour % 12) + (/^p/i.test(parts.half) ? 12 : 0)
   if (hour > 23 || Number(parts.minute) > 59) return undefined
   const zone = parts.zone === undefined ? '' : /^[zu]/i.test(parts.zone) ? '+00' : parts.zone
   const time = `${two(hour)}:${parts.minute}:${(parts.second ?? '00').replace(',', '.')}`
