@@ -398,3 +398,13 @@ test('an hour that contradicts its half of the day is no time', async () => {
   for (const time of ['13:30 AM', '25:30 PM']) await expect(at(time)).rejects.toThrow('is no date')
   for (const time of ['13:30 PM', '1:30 PM']) expect((await at(time)).rows).toEqual(['(1,"2024-01-01 13:30:00")'])
 })
+
+test('columns of text and lists say nothing of how numbers and dates are written', async () => {
+  const table = 'CREATE TABLE people (id int, tags text, amount numeric, day date)'
+  const text = 'id,tags,amount\r\n1,"1,2","1,250"\r\n'
+  expect((await load(text, {}, table)).rows).toEqual(['(1,"1,2",1250,)'])
+  expect((await load(text, {}, table.replace('text', 'numeric'))).rows).toEqual(['(1,1.2,1.250,)'])
+  await expect(load('Tags;Day\n13/01/24;01/02/2024\n', {}, table)).rejects.toThrow('whether "01/02/2024"')
+  await expect(load(text)).rejects.toThrow('whether "1,250"')
+  expect((await load('a,b\n"7,25","1,250"\n')).rows).toEqual(['(7.25,1.250)'])
+})

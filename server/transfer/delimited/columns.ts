@@ -65,6 +65,9 @@ class ColumnStudy {
   /** 192.168.178.100 is also a number with points between its thousands. */
   #isAllAddresses = true
   #isAllLists = true
+  /** No item of a list begins with a zero, as in 0,5 or 7,05. */
+  #hasLeadingZero = false
+  #isAllCents = true
   #isAllVersions = true
   #isUnlikeDates = false
   readonly #moments = new Set<string>()
@@ -82,6 +85,8 @@ class ColumnStudy {
     this.#hasLetterInCode ||= this.#isAllCodes && /e/i.test(text)
     this.#isAllAddresses &&= isIPv4(text.trim())
     this.#isAllLists &&= /^\d+(?:,\d+)*$/.test(text)
+    this.#hasLeadingZero ||= this.#isAllLists && /^0|,0/.test(text)
+    this.#isAllCents &&= /^\d+(?:,\d\d)?$/.test(text)
     this.#isAllVersions &&= VERSION.test(text.trim())
     this.#isUnlikeDates ||= this.#isAllVersions && UNLIKE_DATE.test(text.trim())
     this.cells++
@@ -137,6 +142,10 @@ class ColumnStudy {
     return !this.#isAllAddresses && this.possible.has(kind) && !this.possible.has(not)
   }
 
+  get mayBeLists(): boolean {
+    return this.#isAllLists && !this.#hasLeadingZero && !this.#isAllCents
+  }
+
   #mayBeVersions(name: string): boolean {
     return this.#isAllVersions && !DATE_NAME.test(name) && (this.#isUnlikeDates || VERSION_NAME.test(name))
   }
@@ -179,11 +188,13 @@ export class TableStudy {
     return this.#columns.map((column, i) => column.found(names[i]!, told))
   }
 
-  /** Throws for what can mean two things, and says how to tell. */
-  conventions(separator: string, told: Partial<Conventions>): Conventions {
+  /** Throws for what can mean two things, and says how to tell. `isNew`: no table says which columns are numbers. */
+  conventions(separator: string, told: Partial<Conventions>, isNew: boolean): Conventions {
+    const mayBeLists = isNew && this.#columns.every((column) => !column.isOnly('comma', 'point') || column.mayBeLists)
     return {
       // Where numbers have a decimal comma, programs separate cells by something else.
-      decimal: told.decimal ?? this.#settle('point', 'comma', '.', ',', separator === ',' ? '.' : undefined),
+      decimal:
+        told.decimal ?? this.#settle('point', 'comma', '.', ',', separator === ',' ? '.' : undefined, mayBeLists),
       days: told.days ?? this.#settle('dmy', 'mdy', 'dmy', 'mdy', undefined),
     }
   }
@@ -199,16 +210,19 @@ export class TableStudy {
     return shows('dmy', 'mdy') !== shows('mdy', 'dmy')
   }
 
-  #settle<T extends string>(one: Kind, other: Kind, first: T, second: T, usual: T | undefined): T {
+  #settle<T extends string>(one: Kind, other: Kind, first: T, second: T, usual: T | undefined, mayBeLists = false): T {
     const isFirst = this.#columns.some((column) => column.isOnly(one, other))
     const isSecond = this.#columns.some((column) => column.isOnly(other, one))
     const likely = isFirst === isSecond ? usual : isFirst ? first : second
-    // Between commas, another column's "1,2" may be a list: that does not make a thousand of 1.250.
+    // Between commas, another column's "1,2" may be a list: that does not make a thousand of 1.250, nor twelve of 12,000.
     const isUnusual = usual !== undefined && likely !== usual
     const doubtful = this.#columns
       .filter(({ possible }) => possible.has(one) && possible.has(other))
       .map((column) => (one === 'point' ? column.doubtful.number : column.doubtful.date))
-      .find((cell) => cell !== undefined && (likely === undefined || (isUnusual && cell.text.includes('.'))))
+      .find(
+        (cell) =>
+          cell !== undefined && (likely === undefined || (isUnusual && (mayBeLists || cell.text.includes('.')))),
+      )
     if (doubtful === undefined) return likely ?? first
     throw new DoubtError(one === 'point' ? 'decimal' : 'days', doubtful)
   }

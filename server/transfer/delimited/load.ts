@@ -82,10 +82,11 @@ export async function understand(
     told,
     present.flatMap(({ name, isGenerated }) => (isGenerated === true ? [] : [name])),
   )
-  const own = layout.isExported ? layout.header!.fields.map((field) => present.find(({ name }) => name === field)!) : []
-  const keepsBlanks = layout.isExported && own.every(({ isNotNull }) => isNotNull !== true)
+  const names = columnNames(layout)
+  const own = names.map((name, i) => targetOf(present, layout, name, i))
+  const keepsBlanks = layout.isExported && own.every((column) => column?.isNotNull !== true)
   // What a column of text holds says nothing of how the file writes numbers and dates.
-  const isText = own.map(({ type }) => TEXT_TYPE.test(type))
+  const isText = own.map((column) => column !== undefined && TEXT_TYPE.test(column.baseType ?? column.type))
   const blanks: Tally = { count: 0, firstLine: 0 }
   const marks: Tally = { count: 0, firstLine: 0 }
   const study = new TableStudy(layout.width)
@@ -94,18 +95,17 @@ export async function understand(
   progress.begin(`reading ${basename(path)}`, size)
   const onBlank = (line: number): void => note(blanks, line)
   for await (const { fields, inQuotes, line } of rowsOf({ path, encoding, layout, keepsBlanks }, progress, onBlank)) {
-    study.add(layout.isExported ? fields.map((field, i) => (isText[i] === true ? '' : field)) : fields, line)
+    study.add(present.length > 0 ? fields.map((field, i) => (isText[i] === true ? '' : field)) : fields, line)
     for (let i = 0; i < fields.length; i++)
       if (fields[i] === NULL_MARK && isMissing(NULL_MARK, inQuotes.includes(i), layout)) note(marks, line)
     if (++rows <= SHOWN_ROWS) first.push(fields)
   }
   progress.end()
-  const names = columnNames(layout)
   return {
     path,
     encoding,
     layout,
-    conventions: study.conventions(layout.separator, told),
+    conventions: study.conventions(layout.separator, told, present.length === 0),
     knowsDays: told.days !== undefined || study.showsDays,
     daysWithPoints: study.daysWithPoints(told),
     columns: study.found(names, told).map((column, i) => ({ ...column, name: names[i]! })),
@@ -189,6 +189,20 @@ function columnNames({ header, width }: Layout): string[] {
     taken.add(free)
     return free
   })
+}
+/** The table's column that takes the file's column at `place`, whose plain name is `name`. */
+function targetOf(
+  present: readonly TargetColumn[],
+  { header }: Layout,
+  name: string,
+  place: number,
+): TargetColumn | undefined {
+  const written = header?.fields[place]
+  return (
+    present.find((each) => each.name === written) ??
+    namedAlike(present, name, written?.trim() || name) ??
+    (header === undefined ? present[place] : namedLikeSystemColumn(present, written ?? ''))
+  )
 }
 /** `id` and `_id`, or `Price $` and `Price €`, have one plain name: then the spelling has to tell. */
 function namedAlike(present: readonly TargetColumn[], plain: string, written: string): TargetColumn | undefined {
@@ -280,10 +294,7 @@ export async function loadText(
     )
   const target = columns.map((column, i): TargetColumn => {
     if (present.length === 0) return column
-    const found =
-      present.find((each) => each.name === layout.header?.fields[i]) ??
-      namedAlike(present, column.name, layout.header?.fields[i]?.trim() || column.name) ??
-      (layout.header === undefined ? present[i] : namedLikeSystemColumn(present, layout.header.fields[i] ?? ''))
+    const found = targetOf(present, layout, column.name, i)
     if (found === undefined)
       throw new ConfigError(
         `table ${name} has no column ${column.name}; it has ${present.map((each) => each.name).join(', ')}`,
