@@ -48,6 +48,11 @@ async function settled(path: string, present: readonly TargetColumn[], told: Tol
   } catch (error) {
     if (!(error instanceof DoubtError) || !isTerminal()) throw error
     const { about, cell } = error
+    if (
+      about === 'year' &&
+      (await askYesOrNo(`Line ${cell.line} has "${cell.text}". Does it begin with the year? [y/n] `))
+    )
+      return await settled(path, present, { ...told, days: 'ymd' })
     const isNumber = about === 'decimal'
     const isYes = await askYesOrNo(
       isNumber

@@ -15,7 +15,7 @@ export interface TextOptions {
   readonly encoding?: string
   readonly separator?: string
   readonly decimal?: 'point' | 'comma'
-  readonly dates?: 'dmy' | 'mdy'
+  readonly dates?: 'dmy' | 'mdy' | 'ymd'
   readonly header?: boolean
   readonly yes?: true
 }
@@ -88,7 +88,7 @@ export function addTransfer(
     .option('--encoding <name>', 'its character set: utf-8, utf-16le, windows-1252 …')
     .option('--separator <character>', 'between its cells; tab for a tab')
     .addOption(new Option('--decimal <mark>', 'in its numbers').choices(['point', 'comma']))
-    .addOption(new Option('--dates <order>', 'what comes first in 01/02/2026').choices(['dmy', 'mdy']))
+    .addOption(new Option('--dates <order>', 'what comes first in 01/02/26').choices(['dmy', 'mdy', 'ymd']))
     .option('--header', 'its first full row is a header, even with numbers or repeated names')
     .option('--no-header', 'its first row is no header')
     .option('-y, --yes', 'load without asking')

@@ -408,3 +408,16 @@ test('columns of text and lists say nothing of how numbers and dates are written
   await expect(load(text)).rejects.toThrow('whether "1,250"')
   expect((await load('a,b\n"7,25","1,250"\n')).rows).toEqual(['(7.25,1.250)'])
 })
+
+test('short dates with dashes may begin with the year', async () => {
+  const text = 'id,day\n1,24-01-05\n2,24-02-11\n'
+  await expect(load(text)).rejects.toThrow('"24-01-05" begins with the day, the month or the year')
+  expect((await load(text, { days: 'ymd' })).rows).toEqual(['(1,2024-01-05)', '(2,2024-02-11)'])
+  expect((await load(text, { days: 'dmy' })).rows).toEqual(['(1,2005-01-24)', '(2,2011-02-24)'])
+  expect((await load(`${text}3,24-02-99\n`)).rows).toContain('(1,2005-01-24)')
+  expect((await load('a,b\n24-01-05,31-12-2024\n')).rows).toEqual(['(2005-01-24,2024-12-31)'])
+  expect(await load('a,b,c\n99/12/31,24.01.05,01.02.2024\n', { days: 'ymd' })).toEqual({
+    types: 'a date, b date, c date',
+    rows: ['(1999-12-31,2024-01-05,2024-02-01)'],
+  })
+})

@@ -3,10 +3,10 @@
  * cell that can only mean one, by what the user says, or not at all.
  *
  *     1.234,50 €   −12,5   (3.00)   1'000.5       numbers, with a decimal point or a decimal comma
- *     31.12.2024   12/31/24   2024-12-31 13:05    dates, with the day or the month first
+ *     31.12.2024   12/31/24   2024-12-31 13:05    dates, with the day, the month or the year first
  */
 export type Decimal = '.' | ','
-export type DayOrder = 'dmy' | 'mdy'
+export type DayOrder = 'dmy' | 'mdy' | 'ymd'
 export interface Conventions {
   readonly decimal: Decimal
   readonly days: DayOrder
@@ -91,8 +91,12 @@ export function momentOf(cell: string, days: DayOrder, daysWithPoints: DayOrder 
   const text = narrowed(cell).trim()
   const last = YEAR_LAST.exec(text)?.groups
   if (last !== undefined) {
-    const isDayFirst = (last.mark === '.' ? daysWithPoints : days) === 'dmy'
-    const [day, month] = isDayFirst ? [last.first!, last.second_part!] : [last.second_part!, last.first!]
+    const order = last.mark === '.' ? daysWithPoints : days
+    if (order === 'ymd')
+      return last.first!.length === 2 && last.year!.length === 2
+        ? momentFrom({ ...last, year: last.first }, Number(last.year), Number(last.second_part))
+        : undefined
+    const [day, month] = order === 'dmy' ? [last.first!, last.second_part!] : [last.second_part!, last.first!]
     return momentFrom(last, Number(day), Number(month))
   }
   const found = [YEAR_FIRST, ...NAMED]

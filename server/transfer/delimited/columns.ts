@@ -43,17 +43,20 @@ const VERSION = /^[1-9]\d*\.[1-9]\d*\.[1-9]\d*$/
 /** With points and a short year, a day or month nearly always has two digits. */
 const UNLIKE_DATE = /^(?:\d\.\d\d?|\d\d\.\d)\.\d\d$/
 const DAY_BEFORE_POINT = /^\s*(?:1[3-9]|[23]\d)\./
+const SHORT_DASHED = /^\s*\d\d-\d\d-\d\d(?!\d)/
 const DATE_NAME = /(?:^|_)(?:date|day|dato|data|fecha)(?:_|$)|datum|birth|geburt|_(?:at|on|am)$/
 const VERSION_NAME = /(?:^|_)version$/
 
 class ColumnStudy {
   readonly possible = new Set<Kind>(KINDS)
   /** A cell that means something else by the other convention. */
-  readonly doubtful: { number?: Cell; date?: Cell } = {}
+  readonly doubtful: { number?: Cell; date?: Cell; year?: Cell } = {}
   cells = 0
   slip: Cell | undefined
   /** One of its dates has points and cannot begin with the month. */
   showsDayBeforePoint = false
+  /** All its cells are dates if 24-01-05 begins with the year. Only the user's word has them read so. */
+  readsYearFirst = true
   #isWhole = true
   #isLong = false
   /** Nan is also a name. */
@@ -91,8 +94,18 @@ class ColumnStudy {
     this.#isUnlikeDates ||= this.#isAllVersions && UNLIKE_DATE.test(text.trim())
     this.cells++
     this.#hasDigits ||= /[\d\uff10-\uff19]/.test(text)
+    if (this.readsYearFirst) this.#tryYearFirst(text, line)
     if (this.possible.size === 0) this.#followSuspect(text)
     else this.#narrow(text, line)
+  }
+
+  #tryYearFirst(text: string, line: number): void {
+    const found = momentOf(text, 'ymd', 'ymd')
+    this.readsYearFirst = found !== undefined
+    if (found === undefined) return
+    this.#moments.add(found.kind)
+    if (this.doubtful.year === undefined && SHORT_DASHED.test(text) && found.text !== momentOf(text, 'dmy')?.text)
+      this.doubtful.year = { text, line }
   }
 
   #narrow(text: string, line: number): void {
@@ -129,7 +142,7 @@ class ColumnStudy {
     else if (Math.abs(Number(found)) > INT4_MAX) this.#isLong = true
     return found
   }
-  #moment(text: string, days: DayOrder): string | undefined {
+  #moment(text: string, days: 'dmy' | 'mdy'): string | undefined {
     if (!this.possible.has(days)) return undefined
     const found = momentOf(text, days)
     if (found === undefined) this.possible.delete(days)
@@ -166,7 +179,7 @@ class ColumnStudy {
         return { type: 'numeric' }
       return { type: this.#isLong ? 'bigint' : 'integer' }
     }
-    if (possible.has('dmy') || possible.has('mdy')) {
+    if (possible.has('dmy') || possible.has('mdy') || (days === 'ymd' && this.readsYearFirst)) {
       if (this.#mayBeVersions(name) && (days === undefined || VERSION_NAME.test(name)))
         return { type: 'text', mayBeVersions: true }
       const kind = ['timestamptz', 'timestamp', 'date'].find((each) => this.#moments.has(each))
@@ -195,12 +208,25 @@ export class TableStudy {
       // Where numbers have a decimal comma, programs separate cells by something else.
       decimal:
         told.decimal ?? this.#settle('point', 'comma', '.', ',', separator === ',' ? '.' : undefined, mayBeLists),
-      days: told.days ?? this.#settle('dmy', 'mdy', 'dmy', 'mdy', undefined),
+      days: told.days ?? this.#settleDays(),
     }
+  }
+
+  /** 24-01-05 may begin with the year, unless a column that cannot shows the file's order. */
+  #settleDays(): DayOrder {
+    const dated = this.#columns.filter(({ possible }) => possible.has('dmy') || possible.has('mdy'))
+    const isShown = dated.some(
+      ({ possible, readsYearFirst }) => !readsYearFirst && possible.has('dmy') !== possible.has('mdy'),
+    )
+    const cell = dated.find(({ readsYearFirst, doubtful }) => readsYearFirst && doubtful.year !== undefined)?.doubtful
+      .year
+    if (cell !== undefined && !isShown) throw new DoubtError('year', cell)
+    return this.#settle('dmy', 'mdy', 'dmy', 'mdy', undefined)
   }
 
   /** By column. Only the user's word puts the month first in 01.02.2024; other columns' slashes do not. */
   daysWithPoints({ days = 'dmy' }: Partial<Conventions>): readonly DayOrder[] {
+    if (days === 'ymd') return this.#columns.map((column) => (column.readsYearFirst ? 'ymd' : 'dmy'))
     return this.#columns.map((column) => (column.showsDayBeforePoint ? 'dmy' : days))
   }
 
@@ -228,16 +254,18 @@ export class TableStudy {
   }
 }
 
+const DOUBTS = {
+  decimal: 'has a decimal point or a decimal comma; say --decimal point or --decimal comma',
+  days: 'begins with the day or with the month; say --dates dmy or --dates mdy',
+  year: 'begins with the day, the month or the year; say --dates dmy, --dates mdy or --dates ymd',
+} as const
+
 /** Something that only the user can tell. */
 export class DoubtError extends ConfigError {
-  readonly about: keyof Conventions
+  readonly about: keyof typeof DOUBTS
   readonly cell: Cell
-  constructor(about: keyof Conventions, cell: Cell) {
-    const [question, option] =
-      about === 'decimal'
-        ? ['has a decimal point or a decimal comma', '--decimal point or --decimal comma']
-        : ['begins with the day or with the month', '--dates dmy or --dates mdy']
-    super(`line ${cell.line}: nothing says whether "${cell.text}" ${question}; say ${option}`)
+  constructor(about: keyof typeof DOUBTS, cell: Cell) {
+    super(`line ${cell.line}: nothing says whether "${cell.text}" ${DOUBTS[about]}`)
     this.about = about
     this.cell = cell
   }

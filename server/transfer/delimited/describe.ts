@@ -4,6 +4,7 @@ import { NULL_MARK } from './cells.ts'
 import type { Tally, Understood } from './load.ts'
 
 const SEPARATORS: Readonly<Record<string, string>> = { ',': 'commas', ';': 'semicolons', '\t': 'tabs', '|': 'bars' }
+const ORDERS = { dmy: 'days before months', mdy: 'months before days', ymd: 'years first' } as const
 const CELL_WIDTH = 24
 
 export function describe(understood: Understood): string {
@@ -15,9 +16,7 @@ export function describe(understood: Understood): string {
     `${SEPARATORS[separator] ?? `"${separator}"`} between cells`,
     header === undefined ? 'no header' : `the header is line ${header.line}`,
     ...(has('numeric') ? [conventions.decimal === '.' ? 'decimal points' : 'decimal commas'] : []),
-    ...(has('date', 'timestamp', 'timestamptz')
-      ? [conventions.days === 'dmy' ? 'days before months' : 'months before days']
-      : []),
+    ...(has('date', 'timestamp', 'timestamptz') ? [ORDERS[conventions.days]] : []),
   ]
   const lines = [`${basename(path)}: ${rows} rows, ${said.join(', ')}`]
   if (above.length > 0)
