@@ -331,6 +331,24 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await lastError()).toContain('2 rows')
   })
 
+  test('finds rows whose keys were cut or rounded here, and no others', async () => {
+    const key = 'n int, primary key (k, ks, ns))'
+    await ask(publisher, `create table cut (k char(8), ks char(8)[], ns numeric[], ${key}`)
+    await ask(publisher, "insert into cut values ('abcde', '{x}', '{1}', 0)")
+    await ask(here, `create table cut (k varchar(4), ks varchar(4)[], ns numeric(5,1)[], ${key}`)
+    await ask(here, `insert into cut values ('abcd', '{"x   "}', '{1}', 0)`)
+    await subscribe('cut')
+    await ask(
+      publisher,
+      `delete from cut; insert into cut select 'a' || n, '{x}', '{1,1.25}', n from generate_series(1, 2) n;
+       delete from cut where n = 2; update cut set n = 7`,
+    )
+    await untilAnswer(here, 'select k, n from cut order by n', [
+      ['abcd', 0],
+      ['a1  ', 7],
+    ])
+  })
+
   test('loses no delete after the key has become a generated column', async () => {
     for (const server of [publisher, here])
       await ask(server, 'create table doubled (id int primary key, twice int generated always as (2 * id) stored)')

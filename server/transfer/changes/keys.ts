@@ -4,6 +4,7 @@
  *     ltree, citext              their "=" need not be on the search path
  *     composites, regclass       "=" would read the text as another type
  *     timestamp(3), numeric(9,2) the value was rounded when it was stored
+ *     varchar(4)                 blanks beyond its length were cut when it was stored
  *     a domain over an enum      has no "="
  */
 import type pg from 'pg'
@@ -12,7 +13,7 @@ import type { Table } from './tables.ts'
 
 export interface KeyColumn {
   readonly name: string
-  /** Beneath its domains. Without a length: a cast would cut a longer text to another row's key. */
+  /** Beneath its domains. With its length or precision only where storing a value may have changed it. */
   readonly type: string
   readonly isEnumDomain: boolean
   /** "=" would read a bare text as a record, or an oid. */
@@ -28,7 +29,8 @@ const COLUMNS = `SELECT attname::text AS name, atttypid AS oid, atttypmod AS typ
   WHERE attrelid = $1::regclass AND attname::text = ANY ($2::text[])`
 const TYPE = `WITH RECURSIVE bases (base, typmod) AS (SELECT $1::oid, $2::int UNION ALL
     SELECT typbasetype, typtypmod FROM bases JOIN pg_type ON oid = base AND typtype = 'd')
-  SELECT CASE WHEN typmod >= 0 AND typcategory IN ('N', 'D', 'T') THEN format_type(base, typmod)
+  SELECT CASE WHEN typmod >= 0 AND EXISTS (SELECT FROM pg_type item WHERE base IN (item.oid, item.typarray)
+        AND (item.typcategory IN ('N', 'D', 'T') OR item.oid = 'pg_catalog.varchar'::regtype)) THEN format_type(base, typmod)
       ELSE format('%s.%I', typnamespace::regnamespace, typname) END AS type,
     typtype = 'e' AND base <> $1::oid AS "isEnumDomain", typtype = 'c' OR (typtype = 'b' AND typname ~ '^reg') AS "isMisread",
     (SELECT min(opcnamespace::regnamespace::text) FROM pg_opclass
@@ -74,15 +76,26 @@ export function isAmong(key: KeyColumn, cells: readonly (string | null)[]): stri
   const { name, type, isEnumDomain, isMisread, schema } = key
   const column = isEnumDomain ? `${quoted(name)}::${type}` : quoted(name)
   const equals = schema === null ? '=' : `OPERATOR(${schema}.=)`
-  const written = (cell: string): string => literal(cell) + (isMisread || mayRound(type, cell) ? `::${type}` : '')
+  const written = (cell: string): string =>
+    type.startsWith('character varying(')
+      ? cutToLength(type, cell)
+      : literal(cell) + (isMisread || mayRound(type, cell) ? `::${type}` : '')
   const values = cells.map((cell) => (cell === null ? 'NULL' : written(cell))).join(', ')
   if (cells.length === 1) return `${column} ${equals} ${values}`
   return schema === null ? `${column} IN (${values})` : `${column} ${equals} ANY (ARRAY[${values}]::${type}[])`
 }
 
+/** NULL if more than blanks would go: a cast cuts any text, and so may make another row's key of it. */
+function cutToLength(type: string, cell: string): string {
+  const text = literal(cell)
+  if (!/ (?:$|")/.test(cell)) return text
+  const padded = type.endsWith('[]') ? 'bpchar[]' : 'bpchar'
+  return `CASE WHEN ${text}::${type}::${padded} = ${text}::${padded} THEN ${text}::${type} END`
+}
+
 function mayRound(type: string, cell: string): boolean {
-  // With fields, as in "interval day".
-  if (type.startsWith('interval ')) return true
+  // With fields, as in "interval day", or with several values.
+  if (type.startsWith('interval ') || type.endsWith('[]')) return true
   const decimalsKept = /(-?\d+)\)/.exec(type)?.[1]
   if (decimalsKept === undefined) return false
   return (/\.(\d+)/.exec(cell)?.[1]?.length ?? 0) > Number(decimalsKept) || cell.includes('e-')
