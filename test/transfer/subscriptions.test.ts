@@ -349,6 +349,20 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     ])
   })
 
+  test('fires triggers for an update that changes nothing', async () => {
+    const table = 'create table idle (id int primary key); insert into idle values (1)'
+    await ask(publisher, table)
+    await ask(
+      here,
+      `${table}; create table noted (id int);
+       create function note() returns trigger language plpgsql as 'begin insert into public.noted values (new.id); return null; end';
+       create trigger note after update on idle for each row execute function note(); alter table idle enable always trigger note`,
+    )
+    await subscribe('idle')
+    await ask(publisher, 'update idle set id = id')
+    await untilAnswer(here, 'table noted', [[1]])
+  })
+
   test('loses no delete after the key has become a generated column', async () => {
     for (const server of [publisher, here])
       await ask(server, 'create table doubled (id int primary key, twice int generated always as (2 * id) stored)')

@@ -101,7 +101,12 @@ function updating(target: Target, where: string, old: PartialRow, row: PartialRo
   const fixed = columns.flatMap(({ name, isFixed }) => (isFixed ? name : []))
   const equations = (isFixed: boolean): readonly string[] =>
     [...changed].flatMap(([name, text]) => (fixed.includes(name) === isFixed ? `${quoted(name)} = ${text}` : []))
-  const [set, kept] = [equations(false), equations(true)]
+  const [news, kept] = [equations(false), equations(true)]
+  // An update that changes nothing still fires triggers.
+  const set =
+    news.length > 0
+      ? news
+      : table.columns.flatMap((name) => (fixed.includes(name) ? [] : `${quoted(name)} = ${quoted(name)}`))
   const update =
     set.length === 0 ? [] : [`UPDATE ${rowsOf(target)} SET ${set.join(', ')} WHERE ${[where, ...kept].join(' AND ')}`]
   if (kept.length === 0) return update
