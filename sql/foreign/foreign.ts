@@ -1,6 +1,6 @@
 /**
  * postgres_fdw: tables of another server. A scan reads a cursor there, with the columns it needs and the conditions that can be
- * sent. For an UPDATE or DELETE it locks the rows, and each is then changed by its ctid (for views see direct-change.ts).
+ * sent. For an UPDATE or DELETE it locks the rows, and each is then changed by its ctid (locked-rows.ts; for views see direct-change.ts).
  * Joins and aggregates are computed here.
  * https://www.postgresql.org/docs/15/postgres-fdw.html
  */
@@ -20,6 +20,7 @@ import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
 import { DBLINK_FUNCTIONS } from './dblink.ts'
 import { directChange } from './direct-change.ts'
+import { keyColumns, LockedRows } from './locked-rows.ts'
 import { type Connect, connectWith, isOn, type Remote, remoteOf } from './remote.ts'
 import { RemoteTable } from './remote-table.ts'
 
@@ -49,19 +50,17 @@ function compileScan(plan: Of<'virtual-scan'>, table: RelationRow, env: CompileE
     *run(x) {
       const [remote, there] = open(table, x)
       const size = Number(there.options.get('fetch_size') ?? FETCH_ROWS)
-      const columns = [...wanted.map((attribute) => there.column(attribute)), ...(withKey ? ['tableoid', 'ctid'] : [])]
+      const key = withKey ? yield* keyColumns(remote, there.name) : []
+      const columns = [...wanted.map((attribute) => there.column(attribute)), ...key]
       const query = `SELECT ${columns.join(', ') || 'NULL'} FROM ${there.name} WHERE ${there.condition(plan.filter, wanted)}`
+      // The count has all rows locked before the first is changed: FOR UPDATE passes over those that a cascade has changed meanwhile.
+      const whole = withKey ? `SELECT *, count(*) OVER () FROM (${query} FOR UPDATE) locked` : query
       const cursor = remote.newCursor()
-      for (
-        let first = `DECLARE ${cursor} NO SCROLL CURSOR FOR ${query}${withKey ? ' FOR UPDATE' : ''}; `;
-        ;
-        first = ''
-      ) {
+      for (let first = `DECLARE ${cursor} NO SCROLL CURSOR FOR ${whole}; `; ; first = '') {
         const reply = yield* remote.ask(`${first}FETCH ${size} FROM ${cursor}`)
         const batch = reply.rows.map((texts) => {
           const row = wanted.map((attribute, i) => there.read(attribute, texts[i]!))
-          // A row's key is the condition that finds it again.
-          if (withKey) row.push(`tableoid = ${quoteLiteral(texts.at(-2)!)} AND ctid = ${quoteLiteral(texts.at(-1)!)}`)
+          if (withKey) row.push(JSON.stringify(texts.slice(wanted.length, -1)))
           return row
         })
         if (batch.length > 0) yield batch
@@ -99,12 +98,14 @@ function compileChange(plan: Of<'insert' | 'update' | 'delete'>, table: Relation
         x.affected += count
         if (output !== undefined && rows.length > 0)
           yield rows.map((texts) => output([...live.map(({ number }, i) => there.read(number, texts[i]!)), ...rest]))
+        return count
       }
       const direct = plan.kind === 'insert' ? undefined : directChange(plan, live.length, there, x)
-      if (direct !== undefined && (yield* isView(remote, there))) return yield* send(direct, [])
+      if (direct !== undefined && (yield* isView(remote, there))) return void (yield* send(direct, []))
 
       const done = new Set<string>()
-      function* change(row: Row) {
+      const locked = new LockedRows(remote, there.name)
+      function* change(kind: 'update' | 'delete', row: Row) {
         const key = row.at(-1) as string
         if (done.has(key)) return
         done.add(key)
@@ -113,12 +114,14 @@ function compileChange(plan: Of<'insert' | 'update' | 'delete'>, table: Relation
         const set = assignments.map(
           ({ column, value }, i) => `${there.column(column)} = ${there.literal(value.type, next[i]!)}`,
         )
-        const head = plan.kind === 'delete' ? `DELETE FROM ${there.name}` : `UPDATE ${there.name} SET ${set.join(', ')}`
-        yield* send(`${head} WHERE ${key}`, row.slice(live.length))
+        const head = kind === 'delete' ? `DELETE FROM ${there.name}` : `UPDATE ${there.name} SET ${set.join(', ')}`
+        const mayHaveMoved = done.size > 1
+        const count = yield* send(`${head} WHERE ${yield* locked.finding(key, mayHaveMoved)}`, row.slice(live.length))
+        if (count === 0 && mayHaveMoved) yield* locked.requireNotLost(key, kind)
       }
       for (const step of input.run(x)) {
         if (step instanceof Pause) yield step
-        else if (plan.kind !== 'insert') for (const row of step) yield* change(row)
+        else if (plan.kind !== 'insert') for (const row of step) yield* change(plan.kind, row)
         else if (step.length > 0) {
           const tuples = step.map((row) => `(${live.map(({ type }, i) => there.literal(type, row[i]!)).join(', ')})`)
           const conflict = plan.conflict.kind === 'nothing' ? ' ON CONFLICT DO NOTHING' : ''

@@ -103,6 +103,41 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     await here.query('rollback')
   })
 
+  test('changes the rows that a cascade has changed before their turn', async () => {
+    await there.query(`create table tree (id int primary key, parent int references tree on delete set null on update cascade);
+      create table named (id text primary key, parent text references named on delete set null on update cascade);
+      create table chain (id int primary key, parent int references chain on delete cascade);
+      insert into tree select g, nullif(g - 1, 0) from generate_series(1, 25) g;
+      insert into chain table tree; insert into named table tree`)
+    await here.query('import foreign schema public limit to (tree, named, chain) from server far into public')
+    expect((await here.query('update tree set id = id + 100')).rowCount).toBe(25)
+    expect((await here.query(`update named set id = id || 'x'`)).rowCount).toBe(25)
+    for (const table of ['tree', 'named', 'chain']) {
+      await here.query(`delete from ${table}`)
+      expect(await rows(there, `table ${table}`)).toEqual([])
+    }
+  })
+
+  test('a trigger there may skip a change, and runs once', async () => {
+    await there.query(`create table soft (id int primary key, n int, parent int references soft on delete set null);
+      insert into soft values (1, 0), (2, 0);
+      create function keep() returns trigger language plpgsql as
+        'begin update public.soft set n = n + 1 where id = old.id; return null; end';
+      create trigger keep before delete on soft for each row execute function keep()`)
+    await here.query('create foreign table soft (id int) server far')
+    expect((await here.query('delete from soft')).rowCount).toBe(0)
+    expect(await rows(there, 'select n from soft')).toEqual([[1], [1]])
+  })
+
+  test.skipIf(process.env['TEST_TARGET'] === 'postgres')('fails for a row that cannot be followed', async () => {
+    await there.query(`create table parts (shop int, id int, parent int, primary key (shop, id),
+        foreign key (shop, parent) references parts on update cascade) partition by list (shop);
+      create table parts1 partition of parts for values in (1); create table parts2 partition of parts default;
+      insert into parts values (1, 1, null), (1, 2, 1)`)
+    await here.query('create foreign table parts (shop int, id int) server far')
+    await fails('update parts set shop = 2, id = id + 10', '27000')
+  })
+
   test('a timeout ends a wait for the other server', async () => {
     await there.query('begin; select from items for update')
     await here.query('begin; set local statement_timeout = 500')
