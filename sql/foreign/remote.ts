@@ -71,6 +71,8 @@ export class Remote implements Marked {
   #cursors = 0
   /** The marks at which its savepoints were set; undefined outside of a transaction. */
   #savepoints: number[] | undefined
+  /** The other server has confirmed the transaction's first savepoint. */
+  #hasBegun = false
 
   constructor(session: Backend, server: Oid, mapping: Oid) {
     this.#session = session
@@ -86,9 +88,10 @@ export class Remote implements Marked {
     if (savepoints.at(-1) === this.#marks) return this.#link!.query(text)
     savepoints.push(this.#marks)
     // Apart from the text: a syntax error in that would keep the savepoint from being set.
-    return Promise.all([this.#link!.query(`${start}SAVEPOINT s${this.#marks}`), this.#link!.query(text)]).then(
-      ([, reply]) => reply,
-    )
+    const set = this.#link!.query(`${start}SAVEPOINT s${this.#marks}`).then(() => {
+      this.#hasBegun ||= savepoints === this.#savepoints
+    })
+    return Promise.all([set, this.#link!.query(text)]).then(([, reply]) => reply)
   }
 
   /** The same from inside an operator. */
@@ -117,6 +120,7 @@ export class Remote implements Marked {
       this.#options = wanted
     }
     this.#savepoints = []
+    this.#hasBegun = false
     hooks.beforeCommit.push(() => this.#commit())
     return `START TRANSACTION ISOLATION LEVEL ${transaction.isolation === 'serializable' ? 'SERIALIZABLE' : 'REPEATABLE READ'}; ${SETTINGS}`
   }
@@ -137,10 +141,14 @@ export class Remote implements Marked {
     const at = savepoints.findIndex((each) => each >= mark)
     if (at < 0) return
     const link = this.#link!
+    const { txn, isolation } = this.#session.transaction
+    // A transaction that goes on with its snapshot keeps the one there too.
+    const keepsSnapshot = txn !== undefined && isolation !== 'read-committed' && this.#hasBegun && !link.isClosed
+    const ends = at === 0 && !keepsSnapshot
     link.cancel()
     // Nobody waits for this. If it fails, the closed link fails whatever the transaction still asks, its commit too.
-    link.query(at === 0 ? 'ROLLBACK' : `ROLLBACK TO s${savepoints[at]}`).catch(() => link.close())
-    this.#savepoints = at === 0 ? undefined : savepoints.slice(0, at + 1)
+    link.query(ends ? 'ROLLBACK' : `ROLLBACK TO s${savepoints[at]}`).catch(() => link.close())
+    this.#savepoints = ends ? undefined : savepoints.slice(0, at + 1)
   }
 
   keepsHere(): string | undefined {

@@ -138,6 +138,18 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     await fails('update parts set shop = 2, id = id + 10', '27000')
   })
 
+  test('keeps its snapshot there after a rollback to a savepoint', async () => {
+    await there.query('create table seen (id int)')
+    await here.query('create foreign table seen (id int) server far')
+    await here.query(
+      'begin isolation level repeatable read; savepoint a; insert into seen values (1); table seen; rollback to a',
+    )
+    await there.query('insert into seen values (2)')
+    expect(await rows(here, 'table seen')).toEqual([])
+    await here.query('rollback')
+    expect(await rows(here, 'table seen')).toEqual([[2]])
+  })
+
   test('a timeout ends a wait for the other server', async () => {
     await there.query('begin; select from items for update')
     await here.query('begin; set local statement_timeout = 500')
