@@ -2,15 +2,16 @@
  * A session's connections to foreign servers, one for each user mapping. Their transactions follow the session's:
  *
  *     first use                    START TRANSACTION, at REPEATABLE READ or SERIALIZABLE, so that scans agree with each other
- *     first use after a mark       SAVEPOINT
+ *     first use after a mark       SAVEPOINT; where there are many, after a RELEASE of those that nothing can return to
  *     undo to a mark               ROLLBACK TO the first savepoint since
  *     commit                       COMMIT, just before the session's own; there is no two-phase commit
  */
 import type { Oid } from '../../storage/keys/brand.ts'
 import { optionMap } from '../catalog/descriptors/foreign.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
+import { Frame } from '../routines/plpgsql/machine.ts'
 import type { Backend } from '../session/backend.ts'
-import type { Marked } from '../session/transaction.ts'
+import type { Level, Marked } from '../session/transaction.ts'
 import { notSupported, sqlError } from '../types/error.ts'
 import type { Settings } from '../types/settings.ts'
 
@@ -60,6 +61,17 @@ const SETTINGS = [
   .map((setting) => `SET LOCAL ${setting}; `)
   .join('')
 
+/** Each savepoint that has written holds a lock in PostgreSQL until it is released. So many are left alone. */
+const SAVEPOINTS_KEPT = 64
+
+interface Savepoint {
+  /** It stands for the marks after `since`, up to `mark`. */
+  readonly since: number
+  readonly mark: number
+  /** The statements and calls within which it was set. */
+  readonly running: readonly object[]
+}
+
 export class Remote implements Marked {
   readonly #session: Backend
   readonly #server: Oid
@@ -69,8 +81,8 @@ export class Remote implements Marked {
   #options = ''
   #marks = 0
   #cursors = 0
-  /** The marks at which its savepoints were set; undefined outside of a transaction. */
-  #savepoints: number[] | undefined
+  /** Undefined outside of a transaction. */
+  #savepoints: Savepoint[] | undefined
   /** The other server has confirmed the transaction's first savepoint. */
   #hasBegun = false
 
@@ -85,10 +97,17 @@ export class Remote implements Marked {
   query(text: string): Promise<Reply> {
     const start = this.#savepoints === undefined ? this.#begin() : ''
     const savepoints = this.#savepoints!
-    if (savepoints.at(-1) === this.#marks) return this.#link!.query(text)
-    savepoints.push(this.#marks)
+    const since = savepoints.at(-1)?.mark ?? -1
+    if (since === this.#marks) return this.#link!.query(text)
+    const { runner, callers, aroundUtility } = this.#session
+    // The runner makes its suspensions anew for each statement.
+    const running = [runner.suspensions, ...callers, ...(aroundUtility?.callers ?? [])]
+    let release = ''
+    while (savepoints.length > SAVEPOINTS_KEPT && !this.#needsLast(savepoints, running))
+      release = `RELEASE s${savepoints.pop()!.mark}; `
+    savepoints.push({ since, mark: this.#marks, running })
     // Apart from the text: a syntax error in that would keep the savepoint from being set.
-    const set = this.#link!.query(`${start}SAVEPOINT s${this.#marks}`).then(() => {
+    const set = this.#link!.query(`${start}${release}SAVEPOINT s${this.#marks}`).then(() => {
       this.#hasBegun ||= savepoints === this.#savepoints
     })
     return Promise.all([set, this.#link!.query(text)]).then(([, reply]) => reply)
@@ -101,6 +120,22 @@ export class Remote implements Marked {
 
   newCursor(): string {
     return `c${++this.#cursors}`
+  }
+
+  /**
+   * Nobody says when a mark is given up, so those who hold one are asked: savepoints, and blocks with EXCEPTION. A statement that has to
+   * begin anew returns to its start or to its first write, which may come after a read: to one of its first two savepoints.
+   */
+  #needsLast(savepoints: readonly Savepoint[], running: readonly object[]): boolean {
+    const [last, earlier] = [savepoints.at(-1)!, savepoints.at(-3)!]
+    if (running.some((each) => last.running.includes(each) && !earlier.running.includes(each))) return true
+    const { transaction } = this.#session
+    const place = transaction.marked.indexOf(this)
+    const isServed = ({ marks }: Level): boolean => (marks[place] ?? 0) > last.since && marks[place]! <= last.mark
+    return (
+      transaction.savepoints.some(isServed) ||
+      running.some((each) => each instanceof Frame && each.active.some((block) => isServed(block.mark)))
+    )
   }
 
   #begin(): string {
@@ -138,16 +173,18 @@ export class Remote implements Marked {
 
   undoTo(mark: number): void {
     const savepoints = this.#savepoints ?? []
-    const at = savepoints.findIndex((each) => each >= mark)
+    const at = savepoints.findIndex((each) => each.mark >= mark)
     if (at < 0) return
     const link = this.#link!
+    // Its savepoint was released, and no other undoes the same: the transaction must not commit.
+    if (mark <= savepoints[at]!.since) link.close()
     const { txn, isolation } = this.#session.transaction
     // A transaction that goes on with its snapshot keeps the one there too.
     const keepsSnapshot = txn !== undefined && isolation !== 'read-committed' && this.#hasBegun && !link.isClosed
     const ends = at === 0 && !keepsSnapshot
     link.cancel()
     // Nobody waits for this. If it fails, the closed link fails whatever the transaction still asks, its commit too.
-    link.query(ends ? 'ROLLBACK' : `ROLLBACK TO s${savepoints[at]}`).catch(() => link.close())
+    link.query(ends ? 'ROLLBACK' : `ROLLBACK TO s${savepoints[at]!.mark}`).catch(() => link.close())
     this.#savepoints = ends ? undefined : savepoints.slice(0, at + 1)
   }
 

@@ -150,6 +150,22 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     expect(await rows(here, 'table seen')).toEqual([[2]])
   })
 
+  test('releases the savepoints there that nothing returns to', async () => {
+    await there.query(`create table many (id int primary key);
+      create view held as select count(*)::int as n from pg_locks where locktype = 'transactionid' and pid = pg_backend_pid()`)
+    await here.query('import foreign schema public limit to (many, held) from server far into public')
+    const inserts = (from: number) =>
+      Array.from({ length: 100 }, (_, i) => `insert into many values (${from + i})`).join(';')
+    await here.query(`begin; ${inserts(1)}; savepoint a; ${inserts(101)}; rollback to a`)
+    await here.query(`do $$ begin for i in 201..300 loop
+        begin for j in 1..4 loop insert into many values (i * 10 + j); end loop; insert into many values (i % 2 * i);
+        exception when unique_violation then null; end;
+      end loop; end $$`)
+    expect((await rows(here, 'table held'))[0]![0]).toBeLessThan(80)
+    await here.query('commit')
+    expect(await rows(there, 'select count(*)::int from many')).toEqual([[100 + 51 * 5]])
+  })
+
   test('a timeout ends a wait for the other server', async () => {
     await there.query('begin; select from items for update')
     await here.query('begin; set local statement_timeout = 500')
