@@ -61,10 +61,15 @@ export class LockedRows {
   *requireNotLost(key: string, kind: 'update' | 'delete'): Asking<void> {
     const [oid, , byKey] = JSON.parse(key) as Key
     const isFollowed = (yield* this.#nameToFollow(oid)) !== undefined
+    // Before PostgreSQL 15 a delete's action sets all the key's columns.
+    const changed =
+      kind === 'update'
+        ? 'f.conkey'
+        : "coalesce(translate(to_jsonb(f) ->> 'confdelsetcols', '[]', '{}')::int2[], f.conkey)"
     // The columns that partition a table are among those of each of its unique keys.
     const movesRows = isFollowed
-      ? `${quoteLiteral(oid)}::oid <> conrelid AND conkey && confkey`
-      : `NOT ${IS_ALOPEX} OR EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = f.conrelid AND k.contype = 'p' AND ${byKey === null ? 'true' : 'k.conkey && f.conkey'})`
+      ? `${quoteLiteral(oid)}::oid <> conrelid AND ${changed} && confkey`
+      : `NOT ${IS_ALOPEX} OR EXISTS (SELECT FROM pg_constraint k WHERE k.conrelid = f.conrelid AND k.contype = 'p' AND ${byKey === null ? 'true' : `k.conkey && ${changed}`})`
     const { rows } = yield* this.#remote.ask(
       `SELECT conname FROM pg_constraint f WHERE conrelid = ${this.#table} AND confrelid = conrelid AND (${movesRows})
          AND ${kind === 'delete' ? "confdeltype IN ('n', 'd')" : "confupdtype IN ('c', 'n', 'd')"}

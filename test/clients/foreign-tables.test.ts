@@ -138,6 +138,16 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     await fails('update parts set shop = 2, id = id + 10', '27000')
   })
 
+  test('takes a row that a cascade has deleted for none that has moved', async () => {
+    await there.query(`create table tenants (org int, id int, up int, boss int, primary key (org, id),
+        foreign key (org, up) references tenants on delete cascade, foreign key (org, boss) references tenants on delete set null (boss))
+        partition by list (org);
+      create table tenants1 partition of tenants default; insert into tenants values (1, 1, null, null), (1, 2, 1, null)`)
+    await here.query('create foreign table tenants (org int, id int) server far')
+    await here.query('delete from tenants')
+    expect(await rows(here, 'table tenants')).toEqual([])
+  })
+
   test('keeps its snapshot there after a rollback to a savepoint', async () => {
     await there.query('create table seen (id int)')
     await here.query('create foreign table seen (id int) server far')

@@ -129,7 +129,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
       'unkeyed',
       `CREATE TABLE t (place numeric, texts text COLLATE "POSIX", times json, nth char(3) COLLATE "C");
       CREATE TABLE bare (); ALTER TABLE t REPLICA IDENTITY FULL; ALTER TABLE bare REPLICA IDENTITY FULL;
-      INSERT INTO t SELECT n / 3, 'x', '{ }', 'a' FROM generate_series(6, 6000) n; INSERT INTO bare SELECT FROM generate_series(1, 5);
+      INSERT INTO t SELECT n / 3, 'x', '{ }', 'a' FROM generate_series(6, 6000) n; INSERT INTO bare SELECT FROM generate_series(1, 50);
       INSERT INTO t VALUES (1.0, NULL, NULL, NULL), (1.00, NULL, NULL, NULL), (1.0, 'NULL', NULL, NULL), (1.0, '', 'null', '')`,
     )
     const live = migrate('unkeyed', '--live')
@@ -138,7 +138,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
       source,
       'unkeyed',
       `DELETE FROM t WHERE ctid IN (SELECT DISTINCT ON (place) ctid FROM t WHERE place > 1);
-      UPDATE t SET nth = 'b' WHERE place::text = '1.0' AND texts IS NULL; DELETE FROM bare WHERE ctid IN (SELECT ctid FROM bare LIMIT 2)`,
+      UPDATE t SET nth = 'b' WHERE place::text = '1.0' AND texts IS NULL; DELETE FROM bare WHERE ctid IN (SELECT ctid FROM bare LIMIT 20)`,
     )
     const seen = `SELECT count(*), md5(string_agg(t::text, ',' ORDER BY t::text)), (SELECT count(*) FROM bare) FROM t`
     const expected = await run(source, 'unkeyed', seen)

@@ -416,6 +416,10 @@ test('short dates with dashes may begin with the year', async () => {
   expect((await load(text, { days: 'dmy' })).rows).toEqual(['(1,2005-01-24)', '(2,2011-02-24)'])
   expect((await load(`${text}3,24-02-99\n`)).rows).toContain('(1,2005-01-24)')
   expect((await load('a,b\n24-01-05,31-12-2024\n')).rows).toEqual(['(2005-01-24,2024-12-31)'])
+  expect((await load('a,b\n24.01.05,03/04/2024\n23.02.29,03/04/2024\n', { days: 'ymd' })).rows).toEqual([
+    '(24.01.05,03/04/2024)',
+    '(23.02.29,03/04/2024)',
+  ])
   expect(await load('a,b,c\n99/12/31,24.01.05,01.02.2024\n', { days: 'ymd' })).toEqual({
     types: 'a date, b date, c date',
     rows: ['(1999-12-31,2024-01-05,2024-02-01)'],

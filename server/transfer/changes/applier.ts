@@ -19,6 +19,10 @@ import { mayTruncate } from './targets.ts'
 const ROWS_MAX = 500
 /** Of those that one scan looks for, in a table without a key. */
 const SCANNED_FOR_MAX = 10_000
+/** Such a scan prints every cell of the table, which takes as long as so many that give up at a row's first difference. */
+const SCANNED_FOR_MIN = 16
+/** It casts its texts, where literals are read by their types. */
+const HAS_OWN_CASTS = `SELECT FROM pg_cast WHERE castsource = 'text'::regtype AND castmethod = 'f' AND oid >= 16384`
 const AS_TEXT = { getTypeParser: () => String }
 
 interface Gathered {
@@ -93,7 +97,13 @@ export class Applier {
     const most = table.key.length === 0 ? SCANNED_FOR_MAX : ROWS_MAX
     for (let at = 0; at < rows.length; at += most) {
       const some = rows.slice(at, at + most)
-      const conditions = conditionsFor(table, await this.#keyColumnsOf(table), some)
+      const isOneScan =
+        table.key.length === 0 &&
+        some.length >= SCANNED_FOR_MIN &&
+        (await this.#client.query(HAS_OWN_CASTS)).rowCount === 0
+      const conditions = isOneScan
+        ? [areRows(table, some)]
+        : conditionsFor(table, await this.#keyColumnsOf(table), some)
       const statements = conditions.map((where) => `DELETE FROM ONLY ${nameOf(table)} WHERE ${where}`)
       const results = [await this.#client.query(statements.join(';'))].flat()
       if (results.reduce((sum, { rowCount }) => sum + rowCount!, 0) !== some.length) throw lacksRow(table)
@@ -126,10 +136,15 @@ function areRows(table: Table, rows: readonly PartialRow[]): string {
   ) alike WHERE nth <= times)`
 }
 
+/** A condition for that row; without a key, for one of those that are like it. */
+const isOneRow = (table: Table, key: readonly KeyColumn[], row: PartialRow): string =>
+  key.length > 0
+    ? isRow(table, key, row)
+    : `ctid = (SELECT ctid FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, row)} LIMIT 1)`
+
 function conditionsFor(table: Table, key: readonly KeyColumn[], rows: readonly PartialRow[]): readonly string[] {
   const [first, second] = key
-  if (first === undefined) return [areRows(table, rows)]
-  if (second !== undefined) return rows.map((row) => isRow(table, key, row))
+  if (first === undefined || second !== undefined) return rows.map((row) => isOneRow(table, key, row))
   const cells = rows.map((row) => cellOf(table, row, first.name))
   return [isAmong(first, cells)]
 }

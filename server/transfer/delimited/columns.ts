@@ -44,6 +44,7 @@ const VERSION = /^[1-9]\d*\.[1-9]\d*\.[1-9]\d*$/
 const UNLIKE_DATE = /^(?:\d\.\d\d?|\d\d\.\d)\.\d\d$/
 const DAY_BEFORE_POINT = /^\s*(?:1[3-9]|[23]\d)\./
 const SHORT_DASHED = /^\s*\d\d-\d\d-\d\d(?!\d)/
+const YEAR_BEHIND_POINTS = /^\s*\d\d?\.\d\d?\.\d{4}/
 const DATE_NAME = /(?:^|_)(?:date|day|dato|data|fecha)(?:_|$)|datum|birth|geburt|_(?:at|on|am)$/
 const VERSION_NAME = /(?:^|_)version$/
 
@@ -57,6 +58,8 @@ class ColumnStudy {
   showsDayBeforePoint = false
   /** All its cells are dates if 24-01-05 begins with the year. Only the user's word has them read so. */
   readsYearFirst = true
+  /** One of its dates is like 01.02.2024. */
+  showsYearBehindPoints = false
   #isWhole = true
   #isLong = false
   /** Nan is also a name. */
@@ -95,6 +98,7 @@ class ColumnStudy {
     this.cells++
     this.#hasDigits ||= /[\d\uff10-\uff19]/.test(text)
     if (this.readsYearFirst) this.#tryYearFirst(text, line)
+    this.showsYearBehindPoints ||= YEAR_BEHIND_POINTS.test(text)
     if (this.possible.size === 0) this.#followSuspect(text)
     else this.#narrow(text, line)
   }
@@ -179,7 +183,8 @@ class ColumnStudy {
         return { type: 'numeric' }
       return { type: this.#isLong ? 'bigint' : 'integer' }
     }
-    if (possible.has('dmy') || possible.has('mdy') || (days === 'ymd' && this.readsYearFirst)) {
+    const readsYearLast = possible.has('dmy') || possible.has('mdy')
+    if (days === 'ymd' ? this.readsYearFirst || (readsYearLast && this.showsYearBehindPoints) : readsYearLast) {
       if (this.#mayBeVersions(name) && (days === undefined || VERSION_NAME.test(name)))
         return { type: 'text', mayBeVersions: true }
       const kind = ['timestamptz', 'timestamp', 'date'].find((each) => this.#moments.has(each))
@@ -226,7 +231,7 @@ export class TableStudy {
 
   /** By column. Only the user's word puts the month first in 01.02.2024; other columns' slashes do not. */
   daysWithPoints({ days = 'dmy' }: Partial<Conventions>): readonly DayOrder[] {
-    if (days === 'ymd') return this.#columns.map((column) => (column.readsYearFirst ? 'ymd' : 'dmy'))
+    if (days === 'ymd') return this.#columns.map((column) => (column.showsYearBehindPoints ? 'dmy' : 'ymd'))
     return this.#columns.map((column) => (column.showsDayBeforePoint ? 'dmy' : days))
   }
 
