@@ -3,8 +3,8 @@
  * another is a savepoint.
  */
 
+import type pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
-import type { Client } from './client.ts'
 import { reported } from './reported.ts'
 import { Runner, type Target } from './runner.ts'
 import { Scope } from './scope.ts'
@@ -16,8 +16,15 @@ export interface TransactionOptions {
   readonly retries?: number
 }
 
+/** What is needed of client.ts, which the package's declarations must not reach. */
+interface Session extends Pick<pg.PoolClient, 'query' | 'release'>, Target {
+  readonly isInTransaction: boolean
+  readonly readyForQuery: boolean
+  readonly isReplaceable: boolean
+}
+
 export interface Sessions extends Target {
-  connect(): Promise<Client>
+  connect(): Promise<Session>
   loseTransaction(): void
 }
 
