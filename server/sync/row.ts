@@ -51,8 +51,15 @@ const OF_ROW = 'table_name = $1 AND key = $2'
 const staysHere = ({ operation, columns = [] }: Note, { except, rules }: Table): boolean =>
   operation === 'update' && columns.some((name) => except.includes(name)) && !columns.some((name) => rules.has(name))
 
-const isRenamedIn = (later: readonly Note[], { columns }: Note): boolean =>
-  later.some(({ alteration }) => alteration?.kind === 'renamed' && columns!.includes(alteration.column))
+/** A note names columns as they were called then: one that was renamed since may well sync. */
+function syncedOf(notes: readonly Note[], table: Table): readonly Note[] {
+  const renamedAt = new Map<string, number>()
+  for (const [at, { alteration }] of notes.entries())
+    if (alteration?.kind === 'renamed') renamedAt.set(alteration.column, at)
+  return notes.filter(
+    (note, at) => !staysHere(note, table) || note.columns!.some((name) => (renamedAt.get(name) ?? -1) > at),
+  )
+}
 
 export class SyncedRow {
   readonly key: string
@@ -134,8 +141,7 @@ export class SyncedRow {
     this.#notes = await this.#withCarried(notes.map(noteOf), table)
     this.#isRead = true
     this.current = current
-    const synced = this.#notes.filter((note, at, all) => !staysHere(note, table) || isRenamedIn(all.slice(at), note))
-    const recorded = record(this.#copy, synced, current, table.rules, this.#author)
+    const recorded = record(this.#copy, syncedOf(this.#notes, table), current, table.rules, this.#author)
     const ordered = withKeyOrder(recorded, this.#copy, table.key, this.#author)
     this.#copy = withKeyChanges(ordered, this.#notes, this.#author)
   }
