@@ -33,7 +33,9 @@ function show(method, path, { summary, parameters, requestBody }) {
       else if (inputs[i].value !== '') query.set(parameter.name, inputs[i].value)
     })
     const token = document.querySelector('#token').value.trim()
-    const headers = { ...(body && { 'content-type': 'application/json' }), ...(token && { authorization: 'Bearer ' + token }) }
+    const headers = {}
+    if (body) headers['content-type'] = 'application/json'
+    if (token) headers.authorization = 'Bearer ' + token
     answer.textContent = await fetch(url + '?' + query, { method, headers, body: body?.value })
       .then(async (response) => response.status + ' ' + response.statusText + '\\n' + (await response.text()))
       .catch(String)

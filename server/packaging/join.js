@@ -14,6 +14,7 @@ import { readFile, rm } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CACHE, checkoutScript, noteJoined, ROOT, stampOf, writeWhole } from '../bin/script-file.cjs'
+import { withSharedClasses } from './spreads.js'
 
 const SOURCES = ['server', 'sql', 'storage', 'replication', 'cluster-cli']
 const NO_SOURCES = /\/native\/build$|^server\/built$/
@@ -157,7 +158,7 @@ const ownPlaces = {
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
       const text = await readFile(path, 'utf8')
       const place = (file) => `alopexUrl(${JSON.stringify(relative(ROOT, file))})`
-      const contents = text
+      const contents = withSharedClasses(text)
         .replaceAll('import.meta.url', place(path))
         .replaceAll('import.meta.dirname', `alopexPath(${place(dirname(path))})`)
       return { loader: 'ts', contents }
