@@ -42,9 +42,9 @@ const WIDTHS: Readonly<Record<SlotKind, number>> = {
   text: 4,
   bytes: 4,
 }
-const ASCII = 0x8000_0000
+export const ASCII = 0x8000_0000
 const LENGTH = 0x7fff_ffff
-const isVariable = (kind: SlotKind) => kind === 'text' || kind === 'bytes'
+export const isVariable = (kind: SlotKind) => kind === 'text' || kind === 'bytes'
 
 export interface Slot {
   /** Attribute number. */

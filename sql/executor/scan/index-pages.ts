@@ -1,7 +1,7 @@
 /**
  * Pages of a table's rows that an index's bounds name, in the index's order. An index that does not hold the rows gives their keys,
  * and the rows come by batches of gets, or by a scan where they lie side by side (neighbours.ts).
- * Where nothing of the rows is asked for, the index's entries stand for them: each was
+ * Where nothing of the rows is asked for, or only what the entries hold (access/entry-rows.ts), the entries stand for them: each was
  * written with its row, and is seen when the row is.
  */
 import type { Key } from '../../../storage/keys/brand.ts'
@@ -14,6 +14,7 @@ import {
   type SpanOptions,
   type Txn,
 } from '../../../storage/kv/kv.ts'
+import { type EntryRows, entryRows, rowsOfEntries } from '../../access/entry-rows.ts'
 import {
   type BoundValues,
   equalPrefixes,
@@ -49,6 +50,8 @@ export interface IndexWay {
   readonly isWhole: boolean
   /** What the index gives are the keys of the rows. */
   readonly fetches: boolean
+  /** They need not be fetched by a transaction that has no writes and notes no reads. */
+  readonly covering: EntryRows | undefined
   readonly options: SpanOptions
   readonly firstRows: number | undefined
 }
@@ -69,6 +72,11 @@ export function indexWay(
   const { bounds, reverse } = plan
   const entriesDo = plan.wanted.length === 0 && !plan.withKey && plan.filter === undefined
   const fetches = !index.clustered && !entriesDo
+  const { catalog } = env
+  const covering =
+    fetches && !plan.withKey
+      ? entryRows(catalog, catalog.relation(plan.table)!, catalog.relation(plan.index)!, plan.wanted)
+      : undefined
   return {
     index,
     bounds,
@@ -77,12 +85,13 @@ export function indexWay(
     isWhole:
       index.unique && bounds.equal.length === index.columns.length && bounds.equal.every(({ kind }) => kind !== 'null'),
     fetches,
+    covering,
     // Where rows are fetched, that is the work for a second core.
     options: {
       reverse,
       ahead: !fetches,
       countOnly: countOnly && entriesDo,
-      valueBytes: fetches ? entryBytes(plan, env) : valueBytes,
+      valueBytes: covering !== undefined ? undefined : fetches ? entryBytes(plan, env) : valueBytes,
     },
     firstRows: plan.filter === undefined && env.isDrained !== true ? env.firstRows : undefined,
   }
@@ -135,7 +144,15 @@ export class IndexPages {
     if (unwanted === 0) return this.#nextFetched()
     const entries = this.#nextPage(rows)
     this.#fetched += entries?.count ?? 0
-    return entries === undefined || entries.count <= unwanted ? entries : rowsNamedBy(entries, this.#x.txn)
+    return entries === undefined || entries.count <= unwanted
+      ? entries
+      : (this.#covered(entries) ?? rowsNamedBy(entries, this.#x.txn))
+  }
+
+  /** Undefined: the rows have to be fetched. */
+  #covered(entries: Page): Page | undefined {
+    const { covering } = this.#way
+    return covering !== undefined && this.#x.txn.isPlain ? rowsOfEntries(covering, entries) : undefined
   }
 
   /** Of the index itself. */
@@ -163,6 +180,11 @@ export class IndexPages {
     const entries = this.#nextPage(wanted)
     if (entries === undefined) return undefined
     this.#keys = Math.min(BATCH_ROWS, this.#keys * 4)
+    const covered = this.#covered(entries)
+    if (covered !== undefined) {
+      this.#fetched += covered.count
+      return covered
+    }
     if (entries.count >= wanted || this.#begun === this.#prefixes.length) {
       this.#fetched += entries.count
       if (entries.count < NEIGHBOURS_MIN || this.#way.reverse) return rowsNamedBy(entries, txn)
