@@ -4,7 +4,9 @@
  *
  *     a=>1, "b c" => "d\"e", f=>NULL          "a"=>"1", "f"=>NULL, "b c"=>"d\"e"
  */
+import { passNode } from '../deadline.ts'
 import { type SqlError, sqlError } from '../error.ts'
+import { replaceCharacters } from '../text/long.ts'
 
 /** Keys in jsonb's order: by length, then by bytes. */
 export type Pairs = ReadonlyMap<string, string | null>
@@ -12,7 +14,8 @@ export type Pairs = ReadonlyMap<string, string | null>
 /** In the order they were written. */
 export const readPairs = (text: string): (readonly [string, string | null])[] => new Reader(text).pairs()
 
-const quote = (text: string): string => `"${/["\\]/.test(text) ? text.replace(/["\\]/g, '\\$&') : text}"`
+const escaped = (character: string): string => `\\${character}`
+const quote = (text: string): string => `"${/["\\]/.test(text) ? replaceCharacters(text, /["\\]/g, escaped) : text}"`
 export const printPairs = (pairs: Pairs): string =>
   [...pairs].map(([key, value]) => `${quote(key)}=>${value === null ? 'NULL' : quote(value)}`).join(', ')
 
@@ -59,6 +62,7 @@ class Reader {
   }
 
   #character(): string {
+    passNode()
     if (this.#next === '\\') this.#at++
     const character = this.#next
     if (character === undefined) throw endedEarly()

@@ -1,12 +1,12 @@
 /**
- * PostgreSQL's extension unaccent: letters without their accents, by its list of rules (manual, appendix F.48). At each place the
- * longest text that has a rule is replaced.
+ * PostgreSQL's extension unaccent: letters without their accents, by its list of rules (manual, appendix F.48). Each rule is for one
+ * character beyond ASCII.
  */
 import { readFileSync } from 'node:fs'
 import { type FunctionTable, scalar } from '../function.ts'
+import { replaceCharacters } from '../text/long.ts'
 
 let rules: ReadonlyMap<string, string> | undefined
-let longest = 0
 
 function read(): ReadonlyMap<string, string> {
   const text = readFileSync(new URL('../../catalog/data/extensions/unaccent.rules', import.meta.url), 'utf8')
@@ -15,25 +15,17 @@ function read(): ReadonlyMap<string, string> {
     const [from, to = ''] = line.trim().split(/\s+/)
     if (from === undefined || from === '' || found.has(from)) continue
     found.set(from, to)
-    longest = Math.max(longest, from.length)
   }
   return found
 }
 
 const ASCII = /^[\0-\x7f]*$/
+const BEYOND_ASCII = /[^\0-\x7f]/gu
 
-export function unaccent(text: string): string {
-  if (ASCII.test(text)) return text
-  rules ??= read()
-  let out = ''
-  for (let at = 0; at < text.length; ) {
-    let length = Math.min(longest, text.length - at)
-    while (length > 0 && !rules.has(text.slice(at, at + length))) length--
-    out += length === 0 ? text[at]! : rules.get(text.slice(at, at + length))!
-    at += Math.max(length, 1)
-  }
-  return out
-}
+const plain = (character: string): string => (rules ??= read()).get(character) ?? character
+
+export const unaccent = (text: string): string =>
+  ASCII.test(text) ? text : replaceCharacters(text, BEYOND_ASCII, plain)
 
 /** With or without the dictionary: there is one. */
 export const UNACCENT_FUNCTIONS: FunctionTable = {

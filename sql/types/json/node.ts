@@ -13,7 +13,7 @@ import {
   toText as printNumber,
 } from '../number/numeric.ts'
 import { compareText } from '../text/chars.ts'
-import { joined, Pieces, STRING_MAX } from '../text/long.ts'
+import { joined, Pieces, replaceCharacters, STRING_MAX } from '../text/long.ts'
 import type { KeyEncoder } from '../type.ts'
 import { Jsonb, type JsonNode, Numeric } from '../value.ts'
 import { type Builder, parseJson } from './parse.ts'
@@ -91,7 +91,8 @@ const SHORT: Readonly<Record<string, string>> = {
 /** A JSON string literal as PostgreSQL writes it. */
 export function quoteJson(text: string): string {
   if (!NEEDS_ESCAPE.test(text)) return `"${text}"`
-  const escaped = text.replace(
+  const escaped = replaceCharacters(
+    text,
     /["\\\u0000-\u001f]/g,
     (c) => SHORT[c] ?? `\\u${c.charCodeAt(0).toString(16).padStart(4, '0')}`,
   )

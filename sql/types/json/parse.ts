@@ -33,16 +33,7 @@ export const depthError = (): SqlError =>
 type Token = '{' | '}' | '[' | ']' | ',' | ':' | 'string' | 'number' | 'true' | 'false' | 'null' | 'end'
 
 const PUNCTUATION: Readonly<Record<number, Token>> = { 123: '{', 125: '}', 91: '[', 93: ']', 44: ',', 58: ':' }
-const ESCAPES: Readonly<Record<string, string>> = {
-  '"': '"',
-  '\\': '\\',
-  '/': '/',
-  b: '\b',
-  f: '\f',
-  n: '\n',
-  r: '\r',
-  t: '\t',
-}
+const ESCAPES = '"\\/bfnrt'
 const HEX = /^[0-9a-fA-F]$/
 
 const isDigit = (c: number) => c >= 48 && c <= 57
@@ -243,8 +234,7 @@ class Parser<T> {
     const text = this.#text
     const decode = this.#builder.decode
     let at = start + 1
-    let from = at
-    let decoded = ''
+    let hasEscapes = false
     let high = -1 // a high surrogate that waits for its other half
     for (; ; at++) {
       const code = text.charCodeAt(at)
@@ -259,7 +249,7 @@ class Parser<T> {
         if (high !== -1) throw this.#lowMissing(at)
         continue
       }
-      if (decode) decoded += text.slice(from, at)
+      hasEscapes = true
       at++
       const letter = text[at]
       if (letter === undefined) {
@@ -267,15 +257,12 @@ class Parser<T> {
         throw this.#invalidToken()
       }
       if (letter !== 'u') {
-        const plain = ESCAPES[letter]
         if (high !== -1) throw this.#lowMissing(at)
-        if (plain === undefined) {
+        if (!ESCAPES.includes(letter)) {
           this.#tokenStart = at
           const end = characterEnd(text, at)
           throw this.#failAt(end, `Escape sequence "\\${text.slice(at, end)}" is invalid.`)
         }
-        if (decode) decoded += plain
-        from = at + 1
         continue
       }
       for (let i = 0; i < 4; i++) {
@@ -287,7 +274,6 @@ class Parser<T> {
         if (!HEX.test(text[at]!))
           throw this.#failAt(characterEnd(text, at), '"\\u" must be followed by four hexadecimal digits.')
       }
-      from = at + 1
       if (!decode) continue
       const unit = Number.parseInt(text.slice(at - 3, at + 1), 16)
       if (unit >= 0xd800 && unit <= 0xdbff) {
@@ -297,7 +283,6 @@ class Parser<T> {
       }
       if (unit >= 0xdc00 && unit <= 0xdfff) {
         if (high === -1) throw this.#failAt(at + 1, 'Unicode low surrogate must follow a high surrogate.')
-        decoded += String.fromCharCode(high, unit)
         high = -1
         continue
       }
@@ -309,10 +294,10 @@ class Parser<T> {
           context: this.#context(),
         })
       }
-      decoded += String.fromCharCode(unit)
     }
     if (high !== -1) throw this.#lowMissing(at)
-    this.#string = decode ? (decoded === '' ? text.slice(from, at) : decoded + text.slice(from, at)) : ''
+    // In one piece: a string that grows with each escape takes many times its size.
+    if (decode) this.#string = hasEscapes ? JSON.parse(text.slice(start, at + 1)) : text.slice(start + 1, at)
     this.#token = 'string'
     this.#tokenEnd = at + 1
   }

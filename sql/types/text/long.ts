@@ -19,9 +19,9 @@ export const tooLong = () => sqlError('54000', 'requested length too large')
 export const PIECE = 8192
 
 /** `f` of one piece of the text after the other. */
-export function mapPieces(s: string, f: (piece: string) => string): string {
+export function mapPieces(s: string, f: (piece: string) => string, max = TEXT_MAX): string {
   if (s.length <= PIECE) return f(s)
-  const out = new Pieces()
+  const out = new Pieces(max)
   for (let at = 0; at < s.length; ) {
     const end = pieceEnd(s, at)
     out.add(f(s.slice(at, end)))
@@ -47,6 +47,15 @@ export function forStretches(s: string, f: (stretch: string) => void): void {
     at += stretch.length
     lookUp()
   }
+}
+
+/**
+ * `s.replace(characters, by)` for a pattern of single characters. V8 lists all matches first, and ends the process when they are some
+ * tens of millions. A text of no more than a stretch is done without looking up.
+ */
+export function replaceCharacters(s: string, characters: RegExp, by: (character: string) => string): string {
+  if (s.length <= STRETCH) return s.replace(characters, by)
+  return mapPieces(s, (piece) => piece.replace(characters, by), STRING_MAX)
 }
 
 /** `open + parts.join(between) + close` for any number of parts. */

@@ -4,6 +4,7 @@ import { sqlError } from '../error.ts'
 import type { AggregateBody, AggregateTable } from '../function.ts'
 import { isoContext, xsd } from '../json/convert.ts'
 import { OID } from '../oids.ts'
+import { replaceCharacters } from '../text/long.ts'
 import type { TypeContext } from '../type.ts'
 import type { ArrayValue, Value } from '../value.ts'
 
@@ -19,9 +20,10 @@ export const sqlName = (name: string): string =>
   name.replace(/_x([\dA-F]{4,6})_/g, (_, code: string) => String.fromCodePoint(Number.parseInt(code, 16)))
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;', '"': '&quot;' }
-export const escapeText = (text: string): string => text.replace(/[&<>\r]/g, (mark) => ENTITIES[mark] ?? '&#x0d;')
+export const escapeText = (text: string): string =>
+  replaceCharacters(text, /[&<>\r]/g, (mark) => ENTITIES[mark] ?? '&#x0d;')
 export const escapeAttribute = (text: string): string =>
-  text.replace(/[&<>"\t\n\r]|[^\0-\x7f]/gu, (mark) => {
+  replaceCharacters(text, /[&<>"\t\n\r]|[^\0-\x7f]/gu, (mark) => {
     const code = mark.codePointAt(0)!
     return ENTITIES[mark] ?? (code < 0x80 ? `&#${code};` : `&#x${code.toString(16).toUpperCase()};`)
   })
