@@ -38,3 +38,9 @@ test('digests, hex, base64 and literals of some megabytes', async () => {
   expect(answer).toBe(`${md5}${md5}${sha256}|t|t|4863157`)
   await db.close()
 })
+
+test('a tsvector that repeats one lexeme is read in linear time', async () => {
+  const db = await openEmbedded()
+  expect(await db.ask(`select repeat('a:1 ', 200000)::tsvector`)).toContain(`'a':1`)
+  await db.close()
+})

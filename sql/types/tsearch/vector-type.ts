@@ -36,8 +36,9 @@ export function makeVector(
   const positions: (readonly number[])[] = []
   for (let i = 0; i < sorted.length; ) {
     const { text } = sorted[i]!
-    let codes: readonly number[] = sorted[i]!.positions
-    for (i++; i < sorted.length && sorted[i]!.text === text; i++) codes = [...codes, ...sorted[i]!.positions]
+    const codes = [...sorted[i]!.positions]
+    for (i++; i < sorted.length && sorted[i]!.text === text; i++)
+      for (const code of sorted[i]!.positions) codes.push(code)
     lexemes.push(text)
     positions.push(codes.length === 0 ? NO_POSITIONS : uniquePositions(codes))
   }
