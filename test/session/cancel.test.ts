@@ -112,6 +112,18 @@ describe.each(Object.entries(STATEMENTS))('%s', (name, sql) => {
   })
 })
 
+test.each([
+  `crypt('a', gen_salt('bf', 31))`,
+  `to_tsvector(repeat('a_', 1000000))`,
+  `ts_headline(repeat('fat ', 5000), 'fat & cat'::tsquery, 'MaxFragments=50')`,
+  `ts_rank_cd(string_agg('a' || i || ':' || i, ' ')::tsvector, 'a:* <2000> a:*') from generate_series(1, 4000) i`,
+  `to_jsonb(array_fill(1, '{100000}')) @@ '$[*] < $[*]'`,
+])('statement_timeout ends one long call: %s', async (call) => {
+  await busy.query('set statement_timeout = 0')
+  await busy.query('create extension if not exists pgcrypto; set statement_timeout = 300')
+  expect(await endOf(`select ${call}`)).toBe('57014 canceling statement due to statement timeout')
+})
+
 test
   .skipIf(isCluster)
   .each([

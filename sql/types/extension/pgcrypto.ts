@@ -11,6 +11,7 @@ import {
   randomBytes,
   randomUUID,
 } from 'node:crypto'
+import { lookUp } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
 import { OID } from '../oids.ts'
@@ -145,7 +146,11 @@ export const PGCRYPTO_FUNCTIONS: FunctionTable = {
   pg_digest: scalar(digest),
   pg_hmac: scalar(hmac),
   pg_crypt: bound(
-    (call) => (password: string, setting: string) => crypt(password, setting, () => call.context.checkInterrupts()),
+    (call) => (password: string, setting: string) =>
+      crypt(password, setting, () => {
+        call.context.checkInterrupts()
+        lookUp()
+      }),
   ),
   pg_gen_salt: scalar((type: string) => genSalt(type, 0)),
   pg_gen_salt_rounds: scalar((type: string, rounds: number) => genSalt(type, rounds)),

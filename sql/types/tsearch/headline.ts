@@ -5,6 +5,7 @@
  * https://www.postgresql.org/docs/15/textsearch-controls.html#TEXTSEARCH-HEADLINE
  */
 
+import { passNode } from '../deadline.ts'
 import { entryOf } from '../entry.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallContext, type FunctionBody, type FunctionTable } from '../function.ts'
@@ -130,6 +131,7 @@ function wordsOf(text: string, config: number, query: TsQuery, context: CallCont
   const words: Word[] = []
   let position = 0
   for (let token = parser.next(); token !== undefined; token = parser.next()) {
+    passNode()
     const lexemes = parsed.lexemes(token)
     const word: Word = {
       type: token.type,
@@ -210,8 +212,10 @@ class Headline {
     if (root === undefined) return undefined
     for (let start = this.#nextOperand(from); start >= 0; start = this.#nextOperand(start + 1)) {
       this.#context.checkInterrupts()
-      for (let end = start; end >= 0 && end - start < this.#coverMax; end = this.#nextOperand(end + 1))
+      for (let end = start; end >= 0 && end - start < this.#coverMax; end = this.#nextOperand(end + 1)) {
+        passNode()
         if (execute(root, lookupAmong(this.#words, start, end)) !== 'no') return { start, end }
+      }
     }
     return undefined
   }

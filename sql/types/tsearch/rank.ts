@@ -3,6 +3,7 @@
  * (float4 where it has float4), so that results are equal to the bit.
  * https://www.postgresql.org/docs/15/textsearch-controls.html#TEXTSEARCH-RANKING
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionBody, type FunctionTable, scalar } from '../function.ts'
 import { compareText } from '../text/chars.ts'
@@ -199,12 +200,14 @@ function coverFrom(places: readonly Place[], q: TsQuery, from: number): Cover | 
     const seen = new Seen(false)
     let end = start
     for (; end < places.length; end++) {
+      passNode()
       seen.add(places[end]!)
       if (execute(root, seen.lookup) !== 'no') break
     }
     if (end >= places.length) return undefined
     const back = new Seen(true)
     for (let begin = end; begin >= start; begin--) {
+      passNode()
       back.add(places[begin]!)
       if (execute(root, back.lookup) !== 'no') return { begin, end, next: begin + 1 }
     }

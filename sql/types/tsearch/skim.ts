@@ -10,7 +10,7 @@ import { type Configuration, configuration } from './dictionaries.ts'
 import { LEXEME_BYTES_LIMIT } from './lexeme-reader.ts'
 import { TokenParser } from './token-parser.ts'
 
-/** A skim cannot be interrupted. */
+/** A skim does not look up between tokens. */
 const TOKENS_MAX = 4096
 const QUERY_NODES_MAX = 256
 

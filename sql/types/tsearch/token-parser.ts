@@ -8,6 +8,7 @@
  * https://www.postgresql.org/docs/15/textsearch-parsers.html
  */
 import { invariant } from '../../../storage/keys/invariant.ts'
+import { lookUp } from '../deadline.ts'
 import { isAsciiLetter, isDigit, isLetter, isMark, isSpace } from './characters.ts'
 
 /** Token types, numbered from 1 as PostgreSQL does. */
@@ -236,6 +237,8 @@ function state(name: string): State {
 const [SPACE, COMMA] = [0x20, 0x2c]
 /** So far back a space is looked for. */
 const WORD_LENGTH_MAX = 256
+/** Steps are counted, not tokens: each token of 'a_a_a_…' is tried as a host up to the text's end. */
+const LOOK_UP_MASK = 0x3ffff
 
 const isAsciiLetterAt = (text: string, at: number): boolean =>
   at < text.length && ((text.charCodeAt(at) | 0x20) - 0x61) >>> 0 < 26
@@ -245,6 +248,7 @@ export class TokenParser {
   readonly #base = state('base')
   #reading: Reading
   #start = 0
+  #steps = 0
   #hostOnly = false
   ignoring = false
   /** Of the token found last. */
@@ -351,6 +355,7 @@ export class TokenParser {
     this.#reading.tried = -1
     if (this.#findPlain()) return true
     while (this.#reading.at <= end) {
+      if ((++this.#steps & LOOK_UP_MASK) === 0) lookUp()
       let reading = this.#reading
       const c = this.#character()
       const at = this.#ruleFor(reading, c)

@@ -417,7 +417,8 @@ function overPairs(
     const rights = right()
     let found = false
     let unknown = false
-    for (const a of lefts)
+    for (const a of lefts) {
+      passNode()
       for (const b of rights) {
         const result = test(a, b)
         if (result === null) {
@@ -428,6 +429,7 @@ function overPairs(
           found = true
         }
       }
+    }
     return found ? true : unknown ? null : false
   })
 }
