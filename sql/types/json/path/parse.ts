@@ -54,6 +54,8 @@ class Parser {
   #numbersObjects = false
   #token: Token
   #depth = 0
+  /** The first operand of what is read next, where that has been read already. */
+  #operand: PathNode | undefined
 
   constructor(text: string) {
     this.#text = text
@@ -100,7 +102,7 @@ class Parser {
   }
 
   #comparison(current: boolean, last: boolean): PathNode {
-    if (this.#isSign('!')) {
+    if (this.#operand === undefined && this.#isSign('!')) {
       this.#advance()
       if (!this.#isSign('(') && !this.#isWord('exists')) throw this.#unexpected()
       return { kind: 'not', arg: this.#asPredicate(this.#primary(current, last)) }
@@ -155,6 +157,9 @@ class Parser {
   }
 
   #unary(current: boolean, last: boolean): PathNode {
+    const operand = this.#operand
+    this.#operand = undefined
+    if (operand !== undefined) return operand
     if (!this.#isSign('+') && !this.#isSign('-')) return this.#primary(current, last)
     if (++this.#depth > DEPTH_MAX / 4) throw depthError()
     const op = this.#token.value as '+' | '-'
@@ -174,19 +179,25 @@ class Parser {
       this.#sign(')')
       return { kind: 'exists', arg }
     }
-    let head: PathNode
-    if (this.#isSign('(')) {
-      this.#advance()
-      head = this.#or(current, last)
-      this.#sign(')')
-      if (this.#isWord('is') && isPredicate(head)) {
-        this.#advance()
-        this.#word('unknown')
-        return { kind: 'unknown', arg: head }
-      }
-    } else {
-      head = this.#head(current, last)
-    }
+    if (!this.#isSign('(')) return this.#withSteps(this.#head(current, last), last)
+    // `a || b || c` is kept as `((a || b) || c)`. Read from the inside out, a long list needs no depth.
+    let open = 0
+    for (; this.#isSign('('); open++) this.#advance()
+    for (; open > 1; open--) this.#operand = this.#bracketed(current, last)
+    return this.#bracketed(current, last)
+  }
+
+  /** After an opening bracket: up to the closing one, and what applies to it. */
+  #bracketed(current: boolean, last: boolean): PathNode {
+    const inner = this.#or(current, last)
+    this.#sign(')')
+    if (!this.#isWord('is') || !isPredicate(inner)) return this.#withSteps(inner, last)
+    this.#advance()
+    this.#word('unknown')
+    return { kind: 'unknown', arg: inner }
+  }
+
+  #withSteps(head: PathNode, last: boolean): PathNode {
     const steps: Step[] = []
     for (let step = this.#step(last); step !== undefined; step = this.#step(last)) steps.push(step)
     return steps.length === 0 ? head : { kind: 'path', head, steps }
