@@ -183,18 +183,20 @@ export class Automaton {
     return found
   }
 
-  /** The first or last of them. */
-  firstEnd(subject: Subject, from: number, to: number): number | undefined {
+  /** The first or last of them; with `accepts`, of those that it accepts. */
+  firstEnd(subject: Subject, from: number, to: number, accepts?: (at: number) => boolean): number | undefined {
     let found: number | undefined
     this.#run(subject, from, to, (at) => {
+      if (accepts?.(at) === false) return false
       found = at
       return true
     })
     return found
   }
-  lastEnd(subject: Subject, from: number, to: number): number | undefined {
+  lastEnd(subject: Subject, from: number, to: number, accepts?: (at: number) => boolean): number | undefined {
     let found: number | undefined
     this.#run(subject, from, to, (at) => {
+      if (accepts?.(at) === false) return false
       found = at
       return false
     })

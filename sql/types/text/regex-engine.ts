@@ -271,6 +271,8 @@ export class Search {
     const least = Math.max(part.min, 1)
     const most = Math.max(Math.min(to - from, part.max), least)
     const isSure = (part.traits & REFERENCES) === 0
+    if (isSure && from < to && part.max === Number.POSITIVE_INFINITY)
+      return this.#divide(child, this.#lastTurn(part, from, to), to)
     const lost = new Set<number>() // beginnings of turns from which the end is not reached
     const borders = [from]
     const ways: number[][] = []
@@ -301,6 +303,24 @@ export class Search {
       }
     }
     return !prefersShortest && part.min === 0 && from === to
+  }
+
+  /** Where the last turn of `x*` begins. Each turn ends where the rest is `x*` again, so none has to be taken back. */
+  #lastTurn(part: Part, from: number, to: number): number {
+    const child = part.children[0]!
+    const turn = this.#engine.forward(child)
+    const borders = new Uint8Array(to - from + 1)
+    for (const at of this.#engine.backward(part).ends(this.#subject, to, from)) borders[at - from] = 1
+    let begin = from
+    const isBorder = (at: number): boolean => at > begin && borders[at - from] === 1
+    for (;;) {
+      const end =
+        (child.traits & SHORTEST) !== 0
+          ? turn.firstEnd(this.#subject, begin, to, isBorder)
+          : turn.lastEnd(this.#subject, begin, to, isBorder)
+      if (end === undefined || end === to) return begin
+      begin = end
+    }
   }
 
   /** The first turn that cannot be divided, from 0. */
