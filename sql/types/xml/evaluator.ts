@@ -4,7 +4,10 @@
  */
 import type { Node } from 'slimdom'
 import { lookUp, passNode } from '../deadline.ts'
-import { type NodeSet, type Step, xpath } from './libraries.cjs'
+import { entryOf } from '../entry.ts'
+import { float8ToText } from '../number/float-text.ts'
+import { charLength, sliceChars } from '../text/chars.ts'
+import { type NodeSet, type PathFunction, type Step, xpath } from './libraries.cjs'
 
 let isFitted = false
 
@@ -12,7 +15,7 @@ export function evaluator(): ReturnType<typeof xpath> {
   const library = xpath()
   if (isFitted) return library
   isFitted = true
-  const { PathExpr, XNodeSet } = library
+  const { PathExpr, XNodeSet, XNumber } = library
   const { applyStep, applySteps } = PathExpr
   PathExpr.applyStep = (step, context, node) => {
     lookUp()
@@ -27,8 +30,42 @@ export function evaluator(): ReturnType<typeof xpath> {
     return stringForNode.call(this, node)
   }
   XNodeSet.prototype.add = add
+  XNumber.prototype.numberFormat = NUMBER
+  XNumber.prototype.toString = function () {
+    return numberText(this.num)
+  }
   return library
 }
+
+/** libxml2, and so PostgreSQL, reads an exponent too. */
+const NUMBER = /^[ \t\r\n]*-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[ \t\r\n]*$/
+
+/** Fractions are rounded as libxml2 rounds them: 0.1 + 0.2 is 0.3. Whole numbers keep all their digits. */
+export function numberText(n: number): string {
+  if (Number.isInteger(n) || !Number.isFinite(n)) return String(n)
+  const size = Math.abs(n)
+  if (size < 1e-5) return float8ToText(n, 0)
+  return String(Number(n.toPrecision(size >= 1 && size < 10 ? 16 : 15)))
+}
+
+/** These count characters, where the library's count UTF-16 units. */
+const FUNCTIONS: Readonly<Record<string, PathFunction>> = {
+  'string-length'({ contextNode }, ...args) {
+    if (args.length > 1) throw new Error('Invalid number of arguments')
+    return charLength(args[0]?.stringValue() ?? xpath().XNodeSet.prototype.stringForNode(contextNode))
+  },
+  substring(_, ...args) {
+    const [text, start, length] = args
+    if (text === undefined || start === undefined || args.length > 3) throw new Error('Invalid number of arguments')
+    const first = Math.round(start.numberValue())
+    const end = length === undefined ? Infinity : first + Math.round(length.numberValue())
+    const from = Math.max(first, 1)
+    return from < end ? sliceChars(text.stringValue(), from - 1, end - 1) : ''
+  },
+}
+
+export const ownFunction = (name: string, namespace: string): PathFunction | undefined =>
+  namespace === '' ? entryOf(FUNCTIONS, name) : undefined
 
 /** The first n nodes of a step such as `row[n]` or `preceding-sibling::*[n]`; undefined for other steps. */
 function upToPosition({ axis, nodeTest, predicates }: Step, context: unknown, from: Node): Node[] | undefined {

@@ -22,8 +22,9 @@ export interface Step {
   /** A bare number is a `filter` with nothing behind it. */
   readonly predicates: readonly { readonly filter?: unknown }[]
 }
+export type PathFunction = (context: { contextNode: Dom.Node }, ...args: PathResult[]) => string | number
 export interface CompiledPath {
-  evaluate(options: { node: Dom.Node; namespaces(prefix: string): string }): PathResult
+  evaluate(options: { node: Dom.Node; namespaces(prefix: string): string; functions(name: string, namespace: string): PathFunction | undefined }): PathResult
 }
 
 export function dom(): typeof Dom
@@ -35,6 +36,6 @@ export function xpath(): {
   }
   Step: Readonly<Record<'CHILD' | 'FOLLOWINGSIBLING' | 'PRECEDINGSIBLING', number>>
   XNodeSet: { new (): NodeSet; prototype: NodeSet }
-  XNumber: new () => { num: number }
+  XNumber: { new (): { num: number }; prototype: { num: number; numberFormat: RegExp; toString(): string } }
   XBoolean: new () => { b: boolean }
 }

@@ -8,7 +8,7 @@ import { float8ToText } from '../number/float-text.ts'
 import { OID } from '../oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../value.ts'
 import { type ColumnMode, grouped } from './catalog-rows.ts'
-import { evaluator } from './evaluator.ts'
+import { evaluator, numberText, ownFunction } from './evaluator.ts'
 import { type CompiledPath, dom } from './libraries.cjs'
 import { escapeText } from './markup.ts'
 import { documentOf, NODE, reasonOf } from './parse.ts'
@@ -42,7 +42,7 @@ function searcher(xml: string, given: Namespaces): (path: string, from?: Node) =
   }
   return (path, node = document) => {
     try {
-      const result = compiled.memo(path).evaluate({ node, namespaces })
+      const result = compiled.memo(path).evaluate({ node, namespaces, functions: ownFunction })
       if (result instanceof XNumber) return result.numberValue()
       if (result instanceof XBoolean) return result.booleanValue()
       if (!(result instanceof XNodeSet)) return result.stringValue()
@@ -84,7 +84,8 @@ function item(this: Element['attributes'], at: number): object {
 function markupOf(node: Node): string {
   if (node.nodeType === NODE.document) return node.childNodes.map((each) => `${markupOf(each)}\n`).join('')
   const isMarkup = [NODE.element, NODE.cdata, NODE.instruction, NODE.comment].some((type) => type === node.nodeType)
-  return isMarkup ? dom().serializeToWellFormedString(node) : escapeText(node.nodeValue ?? '')
+  // A bare carriage return would be read as a line feed.
+  return isMarkup ? dom().serializeToWellFormedString(node).replaceAll('\r', '&#13;') : escapeText(node.nodeValue ?? '')
 }
 
 function search(path: string, xml: string, namespaces = ArrayValue.of([])): Found {
@@ -113,6 +114,7 @@ const NUMBERS: ReadonlySet<number> = new Set([OID.int2, OID.int4, OID.int8, OID.
 /** What a column's input function is given; undefined when the path found nothing. */
 function columnText(found: Found, type: number): string | undefined {
   if (typeof found === 'boolean' && NUMBERS.has(type)) return String(Number(found))
+  if (typeof found === 'number') return numberText(found)
   if (!Array.isArray(found)) return type === OID.xml ? escapeText(String(found)) : String(found)
   const [first, second] = found
   if (first === undefined) return undefined
