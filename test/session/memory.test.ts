@@ -25,13 +25,15 @@ afterAll(async () => {
   await server.dispose()
 })
 
-test.each([`to_json(repeat('a"', 4000000)) #>> '{}'`, `unaccent(repeat('aaaé', 2000000))`])(
-  'millions of characters are replaced in little memory: %s',
-  async (text) => {
-    await large.query('create extension if not exists unaccent')
-    expect((await large.query(`select length(${text})`)).rows).toEqual([{ length: 8_000_000 }])
-  },
-)
+test.each([
+  `to_json(repeat('a"', 4000000)) #>> '{}'`,
+  `row(repeat('"', 3999998))::text`,
+  `array[repeat('"', 3999998)]::text`,
+  `unaccent(repeat('aaaé', 2000000))`,
+])('millions of characters are replaced in little memory: %s', async (text) => {
+  await large.query('create extension if not exists unaccent')
+  expect((await large.query(`select length(${text})`)).rows).toEqual([{ length: 8_000_000 }])
+})
 
 test.each([
   'select length(jsonb_agg(m)::text) from many m',

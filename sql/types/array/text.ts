@@ -6,6 +6,7 @@
 
 import { lookUp } from '../deadline.ts'
 import { sqlError } from '../error.ts'
+import { withMarksEscaped } from '../text/long.ts'
 import { whole } from '../text/whole.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { checkBounds, DIMENSIONS_MAX, EMPTY_ARRAY, itemCount, tooManyDimensions } from './shape.ts'
@@ -232,7 +233,7 @@ function quoted(word: string, delimiter: number): string {
     if (code === QUOTE || code === BACKSLASH) escapes = true
     else if (code === OPEN || code === CLOSE || code === delimiter || isSpace(code)) quotes = true
   }
-  if (escapes) return `"${word.replace(/["\\]/g, '\\$&')}"`
+  if (escapes) return `"${withMarksEscaped(word)}"`
   return quotes ? `"${word}"` : word
 }
 

@@ -6,7 +6,7 @@
  */
 import { passNode } from '../deadline.ts'
 import { type SqlError, sqlError } from '../error.ts'
-import { replaceCharacters } from '../text/long.ts'
+import { withMarksEscaped } from '../text/long.ts'
 
 /** Keys in jsonb's order: by length, then by bytes. */
 export type Pairs = ReadonlyMap<string, string | null>
@@ -14,8 +14,7 @@ export type Pairs = ReadonlyMap<string, string | null>
 /** In the order they were written. */
 export const readPairs = (text: string): (readonly [string, string | null])[] => new Reader(text).pairs()
 
-const escaped = (character: string): string => `\\${character}`
-const quote = (text: string): string => `"${/["\\]/.test(text) ? replaceCharacters(text, /["\\]/g, escaped) : text}"`
+const quote = (text: string): string => `"${/["\\]/.test(text) ? withMarksEscaped(text) : text}"`
 export const printPairs = (pairs: Pairs): string =>
   [...pairs].map(([key, value]) => `${quote(key)}=>${value === null ? 'NULL' : quote(value)}`).join(', ')
 

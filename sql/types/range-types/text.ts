@@ -2,7 +2,9 @@
  * The text of ranges, `[1,5)` `("a b",)` `empty`, and of multiranges, `{[1,3),[5,)}`.
  * https://www.postgresql.org/docs/15/rangetypes.html#RANGETYPES-IO
  */
+
 import { sqlError } from '../error.ts'
+import { withMarksDoubled } from '../text/long.ts'
 import type { MultirangeValue, RangeValue, Value } from '../value.ts'
 
 const isSpace = (c: string | undefined): boolean => c !== undefined && (c === ' ' || (c >= '\t' && c <= '\r'))
@@ -64,7 +66,7 @@ export function parseRange(text: string): RangeText {
 }
 
 const quoteBound = (text: string): string =>
-  text === '' || /[ \t-\r"\\()[\],]/.test(text) ? `"${text.replace(/["\\]/g, '$&$&')}"` : text
+  text === '' || /[ \t-\r"\\()[\],]/.test(text) ? `"${withMarksDoubled(text)}"` : text
 
 export function printRange(range: RangeValue, print: (value: Value) => string): string {
   if (range.isEmpty) return EMPTY

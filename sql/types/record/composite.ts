@@ -6,11 +6,13 @@
  *     text     (1,"a b",)            binary   n (oid length bytes)*
  *     row      n, null bitmap, values in their types' storage
  */
+
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { BinaryReader, isOtherType, receiveItem, sendItem } from '../array/binary.ts'
 import { readStored, type StoredReader, skipStored, writeStored } from '../array/stored.ts'
 import { sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
+import { withMarksDoubled } from '../text/long.ts'
 import type { ByteWriter, KeyEncoder, RowStorage, Type, TypeContext, TypeLookup } from '../type.ts'
 import { RecordValue, type Value } from '../value.ts'
 import { typesOf } from './declared-fields.ts'
@@ -83,7 +85,7 @@ function parseRecord(text: string, count: number): (string | null)[] {
 }
 
 const quoteField = (text: string) =>
-  text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${/["\\]/.test(text) ? text.replace(/["\\]/g, '$&$&') : text}"` : text
+  text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${/["\\]/.test(text) ? withMarksDoubled(text) : text}"` : text
 
 function printRecord(record: RecordValue, context: TypeContext): string {
   const fields = record.values.map((value, i) =>

@@ -58,6 +58,11 @@ export function replaceCharacters(s: string, characters: RegExp, by: (character:
   return mapPieces(s, (piece) => piece.replace(characters, by), STRING_MAX)
 }
 
+const QUOTED_MARKS = /["\\]/g
+/** For between double quotes: a backslash before each quote and backslash, as in an array; or each twice, as in a row. */
+export const withMarksEscaped = (s: string): string => replaceCharacters(s, QUOTED_MARKS, (mark) => `\\${mark}`)
+export const withMarksDoubled = (s: string): string => replaceCharacters(s, QUOTED_MARKS, (mark) => mark + mark)
+
 /** `open + parts.join(between) + close` for any number of parts. */
 export function joined(parts: readonly string[], between: string, open = '', close = ''): string {
   if (parts.length <= PIECE) return whole([open, parts.join(between), close])
