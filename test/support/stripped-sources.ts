@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { type Plugin as BuildPlugin, build } from 'esbuild'
 import type { Plugin } from 'vitest/config'
+import { withSharedClasses } from '../../server/packaging/spreads.js'
 
 const { ROOT, writeWhole } = createRequire(import.meta.url)('../../server/bin/script-file.cjs')
 /** Checkouts that share their node_modules must not test each other's sources. */
@@ -36,7 +37,7 @@ const eachByItself: BuildPlugin = {
     })
     onLoad({ filter: /\.ts$/ }, async ({ path }) => ({
       loader: 'ts',
-      contents: (await readFile(path, 'utf8'))
+      contents: withSharedClasses(await readFile(path, 'utf8'))
         .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
         .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
     }))
