@@ -15,7 +15,10 @@ const tables = (rows: number): string[] => [
     from generate_series(1, 30) k) as body from generate_series(1, ${rows / 10}) g`,
   `create table bench_ranked as select g as id, 0 as views, (select to_tsvector('simple', string_agg('w' || abs(hashint4(g * 200 + k)) % (k * 20), ' '))
     from generate_series(1, 200) k) as words from generate_series(1, ${rows / 20}) g`,
-  'vacuum analyze bench_orders, bench_documents, bench_ranked',
+  'create table bench_members (person int, circle int, since date, primary key (person, circle))',
+  `insert into bench_members select g / 10, abs(hashint4(g)) % ${rows / 100}, '2020-01-01' from generate_series(1, ${rows}) g on conflict do nothing`,
+  'create index on bench_members (circle, person)',
+  'vacuum analyze bench_orders, bench_documents, bench_ranked, bench_members',
 ]
 
 export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
@@ -63,6 +66,10 @@ export function ordinaryRowSteps(rows: number, rounds: number): Step[] {
         () => `create index bench_orders_index on bench_orders (${column})`,
         'drop index bench_orders_index',
       ),
+    ),
+    step(
+      `${orders}: 2,000 look-ups that an index covers`,
+      () => 'select (select sum(person) from bench_members where circle = g) from generate_series(1, 2000) g',
     ),
     step(
       `${documents}: filter by a member`,
