@@ -254,4 +254,13 @@ describe('numerics in doubles agree with bigints', () => {
       { numRuns: 5000 },
     )
   })
+  test('without trailing zeros', () => {
+    fc.assert(
+      fc.property(number, fc.nat(30), (a, zeros) => {
+        const padded = n.round(a, a.scale + zeros + 1)
+        expect(n.trimScale(padded)).toEqual(n.parseDecimal(n.toText(padded).replace(/0+$/, '')))
+      }),
+      { numRuns: 2000 },
+    )
+  })
 })

@@ -284,13 +284,14 @@ export const ceil = (a: Numeric): Numeric => negate(floor(negate(a)))
 /** Without trailing zeros after the point. */
 export function trimScale(a: Numeric): Numeric {
   if (a.special !== undefined || a.scale === 0) return a
-  if (typeof a.units === 'number' && a.units % 10 !== 0) return a
-  let { digits, scale } = a
-  while (scale > 0 && digits % 10n === 0n) {
-    digits /= 10n
-    scale--
-  }
-  return new Numeric(digits, scale)
+  const { units, scale } = a
+  if (units === 0) return ZERO
+  if (typeof units === 'number' ? units % 10 !== 0 : units % 10n !== 0n) return a
+  // Wide columns such as numeric(65,30) hold mostly zeros: a division for each would take most of a grouping's time.
+  const text = units.toString()
+  let zeros = 1
+  while (zeros < scale && text[text.length - 1 - zeros] === '0') zeros++
+  return new Numeric(typeof units === 'number' ? units / SMALL_POWERS[zeros]! : units / pow10(zeros), scale - zeros)
 }
 
 /** A Map key that is equal for equal numbers of whatever scale. */
