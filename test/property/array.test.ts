@@ -1,7 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { ARRAY_FUNCTIONS } from '../../sql/types/array/functions.ts'
 import { assignSlice, assignSubscript, slice, subscript } from '../../sql/types/array/subscript.ts'
 import { SqlError } from '../../sql/types/error.ts'
+import type { CallInfo } from '../../sql/types/function.ts'
 import { ArrayValue, type Value } from '../../sql/types/value.ts'
 import { CONTEXT, named, registerAll } from '../types/cases.ts'
 import { isText, keyOf, signOf, throughBinary, throughStorage, throughText } from './values.ts'
@@ -146,5 +148,43 @@ describe('arrays', () => {
         { lower: 2, upper: 9 },
       ]),
     ).toEqual(named('_int4').input('{{2},{4}}', -1, CONTEXT))
+  })
+})
+
+describe('a long array', () => {
+  const length = 1000
+  /** A function of the array 0, 1, 2 …, and how often its elements were read. */
+  function watched(name: string, types: readonly string[]) {
+    const body = ARRAY_FUNCTIONS[name]
+    if (body?.kind !== 'bound') throw new TypeError(`${name} is not bound to a call`)
+    const call = { context: CONTEXT, argTypes: types.map((type) => named(type).oid) } as unknown as CallInfo
+    let reads = 0
+    const elements = new Proxy(
+      Array.from({ length }, (_, i) => i),
+      {
+        get(target, key) {
+          reads++
+          return Reflect.get(target, key)
+        },
+      },
+    )
+    return {
+      run: body.bind(call) as (...args: Value[]) => Value,
+      array: new ArrayValue(elements, [length], [1]),
+      reads: () => reads,
+    }
+  }
+
+  it('differs from the empty one by its shape alone', () => {
+    const { run, array, reads } = watched('array_ne', ['_int4', '_int4'])
+    expect(run(array, ArrayValue.of([]))).toBe(true)
+    expect(reads()).toBe(0)
+  })
+
+  it('of thresholds is searched for NULLs once', () => {
+    const { run, array, reads } = watched('width_bucket_array', ['int4', '_int4'])
+    for (let i = 0; i < 10; i++) expect(run(i, array)).toBe(i + 1)
+    expect(reads()).toBeLessThan(2 * length)
+    expect(() => run(1, ArrayValue.of([null]))).toThrow('must not contain NULLs')
   })
 })

@@ -84,8 +84,9 @@ const choice = (second: (order: number) => boolean): FunctionBody =>
     return (a, b) => (second(compareArrays(a, b, compare)) ? b : a)
   })
 
+/** Does not read `elements`: the next change of an array that a loop fills would then begin with a copy. */
 function sameShape(a: ArrayValue, b: ArrayValue): boolean {
-  if (a.elements.length !== b.elements.length || a.dimensions.length !== b.dimensions.length) return false
+  if (a.dimensions.length !== b.dimensions.length) return false
   for (let i = 0; i < a.dimensions.length; i++)
     if (a.dimensions[i] !== b.dimensions[i] || a.lower[i] !== b.lower[i]) return false
   return true
@@ -254,10 +255,13 @@ function* subscripts(array: ArrayValue, dimension: number, reverse: boolean): Ge
   for (let i = 0; i < length; i++) yield reverse ? low + length - 1 - i : low + i
 }
 
-/** width_bucket(operand, thresholds): how many sorted thresholds are at or below the operand. */
-function bucket(operand: Value, thresholds: ArrayValue, compare: (a: Value, b: Value) => number): number {
+function checkThresholds(thresholds: ArrayValue): void {
   if (thresholds.dimensions.length > 1) throw sqlError('2202E', 'thresholds must be one-dimensional array')
   if (thresholds.elements.includes(null)) throw sqlError('22004', 'thresholds array must not contain NULLs')
+}
+
+/** width_bucket(operand, thresholds): how many sorted thresholds are at or below the operand. */
+function bucket(operand: Value, thresholds: ArrayValue, compare: (a: Value, b: Value) => number): number {
   let left = 0
   let right = thresholds.elements.length
   while (left < right) {
@@ -345,7 +349,12 @@ export const ARRAY_FUNCTIONS: FunctionTable = {
   trim_array: scalar(trim),
   width_bucket_array: bound<[Value, ArrayValue]>((call) => {
     const compare = orderOf(call.context, elementOf(call, 1))
-    return (operand, thresholds) => bucket(operand, thresholds, compare)
+    let checked: ArrayValue | undefined
+    return (operand, thresholds) => {
+      if (thresholds !== checked) checkThresholds(thresholds)
+      checked = thresholds
+      return bucket(operand, thresholds, compare)
+    }
   }),
 
   array_unnest: set<[ArrayValue]>(() => (array) => array.elements),
