@@ -4,11 +4,12 @@
  *
  *     SELECT (SELECT count(*) FROM prices() p WHERE p < o.total) FROM orders o        one call of prices()
  */
+import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
 import { isVolatilePlan } from './effects.ts'
 import type { CompileEnv } from './env.ts'
 import { Replay } from './memory/row-store.ts'
-import type { Execution, Operator } from './operator.ts'
+import type { Execution, Operator, Steps } from './operator.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
 import { areAsSeen, seenOf, surroundingsOf } from './surroundings.ts'
 
@@ -30,25 +31,61 @@ export function compileKept(plan: Plan, env: CompileEnv, compile = env.compilePl
   return isRunInVain(plan, env) ? keepingRows(plan, compile(plan, { ...env, isRescanned: false })) : compile(plan, env)
 }
 
-type Replays = Map<Operator, { readonly replay: Replay; readonly seen: readonly unknown[] }>
+type Replays = Map<Operator, { readonly replay: Replay; readonly seen: readonly unknown[]; readers: number }>
 const REPLAYS = Symbol('rows kept for the next run')
 
 /** Keeps the rows for the next time it runs in this execution, unless what it reads from around it has changed. */
 export function keepingRows(plan: Plan, input: Operator): Operator {
   const watched = surroundingsOf(plan)
   if (watched.isChanging) return input
+  const places = placesOf(plan)
   return {
     *run(x) {
       if (!x.kept.has(REPLAYS)) x.kept.set(REPLAYS, new Map())
       const replays = x.kept.get(REPLAYS) as Replays
       let kept = replays.get(input)
       if (kept === undefined || !areAsSeen(watched, x, kept.seen)) {
-        kept?.replay.close()
-        kept = { replay: new Replay(x, () => input.run(x)), seen: seenOf(watched, x) }
+        if (kept?.readers === 0) kept.replay.close()
+        kept = { replay: new Replay(x, () => undisturbed(input, places, x)), seen: seenOf(watched, x), readers: 0 }
         replays.set(input, kept)
       }
-      yield* kept.replay.read(true)
+      kept.readers++
+      try {
+        yield* kept.replay.read(true)
+      } finally {
+        // A reader that is itself part of a kept run may outlast the next change of surroundings.
+        if (--kept.readers === 0 && replays.get(input) !== kept) kept.replay.close()
+      }
     },
+  }
+}
+
+/** Where a plan's nodes leave something for the nodes below them: in the execution's `kept`, and in its outer slots. */
+interface Places {
+  readonly names: unknown[]
+  readonly slots: number[]
+}
+
+export const workKey = (slot: number) => -1 - slot
+
+function placesOf(plan: Plan, places: Places = { names: [], slots: [] }): Places {
+  if (plan.kind === 'with') places.names.push(...plan.ctes.map(({ slot }) => slot))
+  else if (plan.kind === 'recursive-union') places.names.push(workKey(plan.slot))
+  else if (plan.kind === 'hash-join') {
+    places.names.push(plan.innerKeys)
+    if (plan.range !== undefined) places.slots.push(plan.range.least, plan.range.greatest)
+  }
+  for (const input of inputsOf(plan)) placesOf(input, places)
+  return places
+}
+
+/** A kept run rests until more rows are wanted. Meanwhile the same plan may run for other outer values, and use the same places. */
+function* undisturbed(input: Operator, { names, slots }: Places, x: Execution): Steps {
+  for (const step of input.run(x)) {
+    const [kept, outer] = [names.map((name) => x.kept.get(name)), slots.map((slot) => x.outer[slot])]
+    yield step
+    for (const [i, name] of names.entries()) x.kept.set(name, kept[i])
+    for (const [i, slot] of slots.entries()) x.outer[slot] = outer[i] ?? null
   }
 }
 

@@ -18,11 +18,9 @@ import { Replay, RowStore } from './memory/row-store.ts'
 import { collectEndings, runEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced, stopOf } from './pace.ts'
-import { compileKept, keepingRows } from './rescan.ts'
+import { compileKept, keepingRows, workKey } from './rescan.ts'
 
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
-
-const workKey = (slot: number) => -1 - slot
 
 export function compileWith(plan: Of<'with'>, around: CompileEnv): Operator {
   const env = { ...around, endlessCtes: [...(around.endlessCtes ?? [])] }

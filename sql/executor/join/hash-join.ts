@@ -64,6 +64,13 @@ export function keepHashed(plan: HashJoin, env: CompileEnv): KeepInner {
   }
 }
 
+interface LastRun {
+  readonly kept: KeptInner
+  readonly seen: readonly unknown[]
+  /** Its least and greatest key, where the outer side reads them. */
+  readonly range: Row
+}
+
 function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
   const inner = forKeys(env.compilePlan(plan.inner, env), plan.innerKeys, env)
   const outerKey = joinKey(plan.outerKeys, env)
@@ -81,12 +88,17 @@ function compileInner(plan: HashJoin, env: CompileEnv): KeepInner {
   // Inner rows that are handed on are their receiver's.
   if (givesInnerOnly(plan) || !isRunInVain(plan.inner, env) || !plan.innerKeys.every(isOfRowAlone)) return keep
   const watched = surroundingsOf(plan.inner)
+  const slots = plan.range === undefined ? [] : [plan.range.least, plan.range.greatest]
   // A table that fits into memory serves the next run too.
   return function* (x) {
-    const last = x.kept.get(keep) as { readonly kept: KeptInner; readonly seen: readonly unknown[] } | undefined
-    if (last !== undefined && areAsSeen(watched, x, last.seen)) return last.kept
+    const last = x.kept.get(keep) as LastRun | undefined
+    if (last !== undefined && areAsSeen(watched, x, last.seen)) {
+      for (let i = 0; i < slots.length; i++) x.outer[slots[i]!] = last.range[i]!
+      return last.kept
+    }
     const kept = yield* keep(x)
-    if (kept.partners !== undefined) x.kept.set(keep, { kept, seen: seenOf(watched, x) })
+    if (kept.partners !== undefined)
+      x.kept.set(keep, { kept, seen: seenOf(watched, x), range: slots.map((slot) => x.outer[slot]) })
     return kept
   }
 

@@ -14,3 +14,6 @@ select a, (select count(*) from t u where u.a = 0 or u.a in (with recursive r(n)
 select a from t where a * 700 < any (table endless);
 set work_mem = 64;
 select a from t where not exists (select from finite where n > a * 1400);
+create table asks as select * from unnest('{1,1,1,1,1,1,2,1,1,1,1,1,1}'::int[], '{1,1,1,1,1,1,2,1,1,1,1,1,-1}'::int[]) a(owner, wanted);
+select bool_and(wanted in (with c as (select owner n) select n from c union all select -n from c)) from asks;
+select bool_and(wanted * 2000 in (with c as materialized (select owner * g n from generate_series(-2000, 2000) g) (select n from c order by n desc offset 0))) from asks;
