@@ -112,6 +112,8 @@ export class Replay {
   readonly #start: () => Steps
   #steps: Steps | undefined
   #done = false
+  /** A LIMIT may spare one reader the error. The next must not take the rows before it for all. */
+  #failed: { readonly error: unknown } | undefined
   constructor(x: Execution, start: () => Steps) {
     this.store = new RowStore(x)
     this.#start = start
@@ -136,12 +138,18 @@ export class Replay {
     }
   }
   #more(): Pause | undefined {
-    this.#steps ??= this.#start()
-    const { value, done } = this.#steps.next()
-    if (done) this.#done = true
-    else if (value instanceof Pause) return value
-    else this.store.add(value)
-    return undefined
+    if (this.#failed !== undefined) throw this.#failed.error
+    try {
+      this.#steps ??= this.#start()
+      const { value, done } = this.#steps.next()
+      if (done) this.#done = true
+      else if (value instanceof Pause) return value
+      else this.store.add(value)
+      return undefined
+    } catch (error) {
+      this.#failed = { error }
+      throw error
+    }
   }
   close(): void {
     this.#steps?.return(undefined)

@@ -17,3 +17,8 @@ select a from t where not exists (select from finite where n > a * 1400);
 create table asks as select * from unnest('{1,1,1,1,1,1,2,1,1,1,1,1,1}'::int[], '{1,1,1,1,1,1,2,1,1,1,1,1,-1}'::int[]) a(owner, wanted);
 select bool_and(wanted in (with c as (select owner n) select n from c union all select -n from c)) from asks;
 select bool_and(wanted * 2000 in (with c as materialized (select owner * g n from generate_series(-2000, 2000) g) (select n from c order by n desc offset 0))) from asks;
+with c as materialized (select 1 / (3000 - a) v, a from many) select (select count(*) from c) from (select (select v from c where c.a = t.a * 2000 limit 1) z from t offset 0) s where z is not null limit 1;
+create table checked (a int check (a <> 3000));
+with c as (insert into checked table many returning a) select a from t where a = 1 or exists (select from c) limit 1;
+with c as (insert into checked table many returning a) select * from (select a, case when a > 1 then (select count(*) from c) end from t offset 0) s where a > 0 limit 1;
+select count(*) from checked;
