@@ -133,24 +133,28 @@ export function compileRecursiveUnion(plan: Of<'recursive-union'>, env: CompileE
     *run(x) {
       const seen = plan.distinct ? keyTable(env.catalog, plan.columns) : undefined
       let round = new RowStore(x)
+      let work: RowStore | undefined
       const before = x.kept.get(workKey(plan.slot))
-      yield* collect(base.run(x), round, seen)
-      if (short !== undefined && round.count <= SHORT_ROUND_ROWS && x.instruments === undefined) {
-        yield* shortRounds(x, short.bind(x), ([] as Row[]).concat(...round.batches()), seen)
+      try {
+        yield* collect(base.run(x), round, seen)
+        if (short !== undefined && round.count <= SHORT_ROUND_ROWS && x.instruments === undefined) {
+          yield* shortRounds(x, short.bind(x), ([] as Row[]).concat(...round.batches()), seen)
+          return
+        }
+        while (round.count > 0) {
+          x.context.checkInterrupts()
+          if (x.sliceOver()) yield SLICE_OVER
+          work = round
+          round = new RowStore(x)
+          x.kept.set(workKey(plan.slot), work)
+          yield* collect(step.run(x), round, seen)
+          work.close()
+        }
+        x.kept.set(workKey(plan.slot), before)
+      } finally {
+        work?.close()
         round.close()
-        return
       }
-      while (round.count > 0) {
-        x.context.checkInterrupts()
-        if (x.sliceOver()) yield SLICE_OVER
-        const work = round
-        round = new RowStore(x)
-        x.kept.set(workKey(plan.slot), work)
-        yield* collect(step.run(x), round, seen)
-        work.close()
-      }
-      round.close()
-      x.kept.set(workKey(plan.slot), before)
     },
   }
 }

@@ -130,51 +130,54 @@ function loops(plan: NestedLoop, env: CompileEnv) {
     let full = 1
     let passes = 0
     let candidates: Candidates | undefined
-    for (const step of outerSteps) {
-      if (step instanceof Pause) {
-        yield step
-        continue
-      }
-      store ??= yield* readInner(x)
-      if (marks) matched ??= new Uint8Array(store.count)
-      for (const row of step) {
-        if (++passes === INDEXED_FROM.passes && !marks && growing === undefined) candidates = yield* hashed(x, store)
-        let found = false
-        let at = 0
-        scan: for (const batch of candidates?.(row) ?? growing?.read(false) ?? store.batches()) {
-          if (batch instanceof Pause) {
-            yield batch
-            continue
+    try {
+      for (const step of outerSteps) {
+        if (step instanceof Pause) {
+          yield step
+          continue
+        }
+        store ??= yield* readInner(x)
+        if (marks) matched ??= new Uint8Array(store.count)
+        for (const row of step) {
+          if (++passes === INDEXED_FROM.passes && !marks && growing === undefined) candidates = yield* hashed(x, store)
+          let found = false
+          let at = 0
+          scan: for (const batch of candidates?.(row) ?? growing?.read(false) ?? store.batches()) {
+            if (batch instanceof Pause) {
+              yield batch
+              continue
+            }
+            for (const innerRow of batch) {
+              at++
+              if (pace?.over()) yield SLICE_OVER
+              if (!matches(row, innerRow)) continue
+              found = true
+              if (outerOnly) break scan
+              if (matched !== undefined) matched[at - 1] = 1
+              out.push(joined(row, innerRow))
+              if (!isFull(out, full)) continue
+              yield out
+              if (!isRowByRow) full = grownBatch(full)
+              out = []
+            }
+            if (x.sliceOver()) yield SLICE_OVER
           }
-          for (const innerRow of batch) {
-            at++
-            if (pace?.over()) yield SLICE_OVER
-            if (!matches(row, innerRow)) continue
-            found = true
-            if (outerOnly) break scan
-            if (matched !== undefined) matched[at - 1] = 1
-            out.push(joined(row, innerRow))
-            if (!isFull(out, full)) continue
+          if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
+          if (isFull(out, full)) {
             yield out
             if (!isRowByRow) full = grownBatch(full)
             out = []
           }
           if (x.sliceOver()) yield SLICE_OVER
         }
-        if (join === 'semi' ? found : keepsOuter && !found) out.push(outerOnly ? row : joined(row, innerNulls))
-        if (isFull(out, full)) {
-          yield out
-          if (!isRowByRow) full = grownBatch(full)
-          out = []
-        }
-        if (x.sliceOver()) yield SLICE_OVER
       }
+      if (marks) {
+        store ??= yield* readInner(x)
+        yield* unmatched(eachRow(store.batches()), matched ?? new Uint8Array(store.count), joined, outerNulls, out)
+      } else if (out.length > 0) yield out
+    } finally {
+      store?.close()
     }
-    if (marks) {
-      store ??= yield* readInner(x)
-      yield* unmatched(eachRow(store.batches()), matched ?? new Uint8Array(store.count), joined, outerNulls, out)
-    } else if (out.length > 0) yield out
-    store?.close()
   }
 
   /** Inner rows are read only until each outer row has its first partner. */

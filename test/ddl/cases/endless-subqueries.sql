@@ -22,3 +22,8 @@ create table checked (a int check (a <> 3000));
 with c as (insert into checked table many returning a) select a from t where a = 1 or exists (select from c) limit 1;
 with c as (insert into checked table many returning a) select * from (select a, case when a > 1 then (select count(*) from c) end from t offset 0) s where a > 0 limit 1;
 select count(*) from checked;
+create table wide as select a, repeat('x', 200) || a b from many;
+analyze wide;
+set temp_file_limit = '4MB';
+select count((select l.b || r.b from wide l, wide r where l.a + r.a > o limit 1)) from generate_series(1, 12) o;
+select sum((with recursive r(b, n) as (select b, 0 from wide union all select b, n + o from r where n < 1) select n from r where n > 0 limit 1)) from generate_series(1, 12) o;
