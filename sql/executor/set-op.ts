@@ -92,10 +92,13 @@ export function compileSetOp(plan: SetOp, env: CompileEnv): Operator {
       }
       let out: RowBatch = []
       for (let id = 0; id < rows.length; id++) {
-        for (let n = copies(counts[id]!, found[id]!); n > 0; n--) out.push(n > 1 ? rows[id]!.slice() : rows[id]!)
-        if (out.length < BATCH_ROWS) continue
-        yield out
-        out = []
+        for (let n = copies(counts[id]!, found[id]!); n > 0; n--) {
+          out.push(n > 1 ? rows[id]!.slice() : rows[id]!)
+          if (out.length < BATCH_ROWS) continue
+          yield out
+          out = []
+          if (x.sliceOver()) yield SLICE_OVER
+        }
       }
       if (out.length > 0) yield out
     } finally {

@@ -1,9 +1,11 @@
 /** Sorting, grouping, set operations: against plain models, over and under work_mem. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { compilePlan } from '../../sql/executor/executor.ts'
+import { BATCH_ROWS } from '../../sql/executor/operator.ts'
 import { rowOrder } from '../../sql/executor/sort/order.ts'
 import { ArrayValue, type Row, type Value } from '../../sql/types/value.ts'
-import { aggregate, catalog, column, constant, node, OID, op, run, sortKey, values } from './fixture.ts'
+import { aggregate, catalog, column, constant, env, execution, node, OID, op, run, sortKey, values } from './fixture.ts'
 
 const { int4, int8, text, float8 } = OID
 const types = [int4, text, float8]
@@ -302,6 +304,16 @@ describe('aggregate', () => {
 })
 
 describe('set operations', () => {
+  it('gives many copies of one row in batches of the usual size', () => {
+    const left = values(
+      [int4],
+      Array.from({ length: 2 * BATCH_ROWS + 1 }, () => [1]),
+    )
+    const plan = node({ kind: 'set-op', op: 'except', all: true, left, right: values([int4], [[1]]) }, [int4])
+    const batches = [...compilePlan(plan, env('once')).run(execution())].filter((step) => Array.isArray(step))
+    expect(batches.map(({ length }) => length)).toEqual([BATCH_ROWS, BATCH_ROWS])
+  })
+
   const anyRows = fc.array(fc.tuple(fc.option(fc.nat(3), { nil: null }), fc.constantFrom('a', 'b')), { maxLength: 20 })
   it.each([
     ['intersect', true],
