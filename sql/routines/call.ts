@@ -41,10 +41,7 @@ export function answered(session: Backend, start: () => Answering, callee: Calle
       }
       const { promise } = value as Pause
       if (calls === undefined) {
-        if (value instanceof OwnWork) {
-          answering.return(undefined)
-          throw cannotWait()
-        }
+        if (value instanceof OwnWork) throw cannotWait()
         if (promise !== undefined) throw new Suspend(promise, 'Lock')
         lookUp()
         continue
@@ -58,6 +55,10 @@ export function answered(session: Backend, start: () => Answering, callee: Calle
         })
       throw SLICE_OVER
     }
+  } catch (error) {
+    // Nobody will go on with it: the triggers and scans that it is in the middle of have to end.
+    if (calls === undefined) answering.return(undefined)
+    throw error
   } finally {
     context.retry = retry
     context.mustAnswer = mustAnswer

@@ -74,7 +74,16 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
   }
 
   protected close(): void {
-    this.#steps.return(undefined as never)
+    const { txn, committing } = this.#session.transaction
+    const hasView = this.#own !== undefined && txn === this.#txn && committing === undefined
+    // A loop that is left in the middle of a fetch goes back to the function's view, which must not become the caller's.
+    const outer = hasView ? txn!.switchView(this.#own) : undefined
+    this.#own = undefined
+    try {
+      this.#steps.return(undefined as never)
+    } finally {
+      if (outer !== undefined) txn!.returnTo(outer)
+    }
   }
 
   #begin(): Txn {

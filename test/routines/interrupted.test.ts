@@ -45,3 +45,24 @@ test.each([
   expect(await sleeping).toContain('57014')
   expect(await own('insert into t values (0) returning a;\n')).toContain('\na\n7\n')
 })
+
+test.each([
+  'select * from t a left join t b on add(a.a) < b.a',
+  'insert into checked values (1)',
+  'do $$ begin insert into checked values (1); end $$',
+])('a trigger that has waited for a row is over when its statement begins anew: %s', async (statement) => {
+  const [own, other] = await twoSessions()
+  await own(`create table t as select 1 as a;
+    create table added (a int);
+    create function tally() returns trigger language plpgsql as $$ begin update t set a = a + 1; return new; end $$;
+    create trigger tally before insert on added for each row when (pg_trigger_depth() = 0) execute function tally();
+    create function add(a int) returns int language plpgsql as $$ begin insert into added values (a); return a; end $$;
+    create table checked (a int check (add(a) > 0));
+  `)
+  await other('begin;\nupdate t set a = 10;\n')
+  const waiting = own(`${statement};\n`)
+  await expect.poll(() => other('select wait_event_type from pg_stat_activity;\n')).toContain('\nLock\n')
+  await other('commit;\n')
+  expect(await waiting).not.toContain('ERROR')
+  expect(await own('select a, pg_trigger_depth() from t;\n')).toContain('\n11|0\n')
+})
