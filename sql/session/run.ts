@@ -596,6 +596,7 @@ export class Runner implements Runs {
     let left = maxRows === 0 ? Number.POSITIVE_INFINITY : maxRows
     const before = portal.sent
     const { nextWrite } = this
+    const settings = this.#session.settings.mark()
     const outset = this.outset()
     const emit = (): void =>
       withInterludes(() => {
@@ -614,7 +615,7 @@ export class Runner implements Runs {
     const again = (error: unknown): MaybePromise<string | undefined> => {
       if (!(error instanceof Suspend) || portal.sent > 0 || !this.returnTo(outset)) return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
-        if (nextWrite.before !== undefined) this.#session.transaction.restart(nextWrite.before)
+        if (nextWrite.before !== undefined) this.#session.transaction.restart({ ...nextWrite.before, settings })
         this.#suspensions.rewind()
         portal.steps = this.#steps(portal)
         return go()

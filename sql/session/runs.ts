@@ -93,7 +93,10 @@ export interface Runs {
   apart<T>(work: () => MaybePromise<T>): MaybePromise<T>
   /** A function that may throw Suspend is about to be called. */
   beforeCall(): void
-  /** For a statement that seems only to read: it comes to hold the state before the next write of a function. */
+  /**
+   * For a statement that seems only to read: it comes to hold the state before the next write of a function. Its settings are that
+   * function's, not the statement's.
+   */
   readonly nextWrite: { readonly before?: Level }
   beforeWrite(mark: Level): void
   /** Whether the present restartable work has called one. */

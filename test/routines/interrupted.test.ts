@@ -66,3 +66,22 @@ test.each([
   expect(await waiting).not.toContain('ERROR')
   expect(await own('select a, pg_trigger_depth() from t;\n')).toContain('\n11|0\n')
 })
+
+test.each([
+  'select from t a left join t b on steady(a.a) < b.a',
+  'do $$ begin perform from t a left join t b on steady(a.a) < b.a; end $$',
+])("a statement begins anew without its functions' SET clauses: %s", async (statement) => {
+  const [own, other] = await twoSessions()
+  await own(`create table t as select 1 as a;
+    create table notes (a int);
+    create function noting(a int) returns int language plpgsql set work_mem = '5MB' as $$
+      begin insert into notes values (a); set local my.note = 1; return a; end $$;
+    create function waiting(int) returns int language sql as 'update t set a = 2 returning a';
+    create function steady(a int) returns int language plpgsql stable as $$ begin return waiting(noting(a)); end $$;
+  `)
+  await other('begin;\nupdate t set a = 10;\n')
+  const waiting = own(`begin;\n${statement};\nshow work_mem;\n`)
+  await expect.poll(() => other('select wait_event_type from pg_stat_activity;\n')).toContain('\nLock\n')
+  await other('commit;\n')
+  expect(await waiting).toContain('\n4MB\n')
+})

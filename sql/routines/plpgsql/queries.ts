@@ -263,6 +263,7 @@ export function* queryRows<F extends Asking>(
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
   const { suspensions, nextWrite } = session.runner
+  const settings = session.settings.mark()
   const outset = session.runner.outset()
   if (mark !== undefined) session.runner.beforeWrite(mark)
   const { position } = suspensions
@@ -297,7 +298,7 @@ export function* queryRows<F extends Asking>(
       if (!session.runner.returnTo(outset)) throw unlessSuspend(thrown)
       // Something waits where nothing can: the statement runs again afterwards.
       yield* waitFor(session, thrown.promise)
-      if (nextWrite.before !== undefined) session.transaction.restart(nextWrite.before)
+      if (nextWrite.before !== undefined) session.transaction.restart({ ...nextWrite.before, settings })
       suspensions.rewind(position)
     } finally {
       steps.return(undefined)
