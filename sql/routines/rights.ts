@@ -3,13 +3,17 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { allows, securable } from '../catalog/privileges/privileges.ts'
+import { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { checkIdentity } from '../session/control.ts'
 import type { Overridden } from '../session/settings/settings.ts'
 import { sqlError } from '../types/error.ts'
 import { keepingView } from './own-view.ts'
 
-export type Inside = <T>(work: () => T) => T
+/** `isPause`: whether the routine, having given this result, is in the middle of something. */
+export type Inside = <T>(work: () => T, isPause?: (result: T) => boolean) => T
+
+export const isPausing = ({ value }: IteratorResult<unknown, unknown>): boolean => value instanceof Pause
 
 /**
  * Runs something as the function does: as its owner, with its settings. What it sets itself stays when it ends, even one that its
@@ -20,18 +24,20 @@ export function scopeOf(session: Backend, row: FunctionRow): Inside {
   const inside: Inside = row.securityDefiner ? (work) => session.context.asUser(row.owner, work) : (work) => work()
   if (own.size === 0) return inside
   const overridden: Overridden = new Map()
-  return (work) => {
+  return (work, isPause) => {
     for (const [name, value] of own) if (!overridden.has(name)) checkIdentity(session, name, value)
     const leave = session.settings.enter(own, overridden)
     let failed = true
+    let pauses = false
     entered.push({ session, own })
     try {
       const result = inside(work)
       failed = false
+      pauses = isPause?.(result) === true
       return result
     } finally {
       entered.pop()
-      leave(failed)
+      leave(failed, pauses)
     }
   }
 }

@@ -9,7 +9,7 @@ import { LANGUAGE } from '../catalog/languages.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { paceOf } from './plpgsql/machine.ts'
-import { type Inside, scopeOf } from './rights.ts'
+import { type Inside, isPausing, scopeOf } from './rights.ts'
 import { Stepper } from './stepper.ts'
 
 export const inStretches = <Y, T>(
@@ -100,6 +100,6 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
   }
 
   #inScope(scope: Inside): IteratorResult<Y, T> {
-    return scope(() => this.#steps.next())
+    return scope(() => this.#steps.next(), isPausing)
   }
 }

@@ -17,7 +17,7 @@ import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { KeptRoutines } from '../kept-routines.ts'
-import { scopeOf } from '../rights.ts'
+import { isPausing, scopeOf } from '../rights.ts'
 import { columnsOfValue, converted, rowOf } from './assign.ts'
 import { generationOf } from './generation.ts'
 import { Call, Frame, run } from './machine.ts'
@@ -323,7 +323,7 @@ export function* runPlpgsqlProcedure(
   const next = (): IteratorResult<Pause, Frame> => steps.next()
   try {
     for (;;) {
-      const { value, done } = scope(next)
+      const { value, done } = scope(next, isPausing)
       if (done) return value.result === '' ? null : value.result
       yield value
     }

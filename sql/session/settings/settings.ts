@@ -99,10 +99,15 @@ interface Undo {
   readonly local: boolean
   /** Grows from one to the next, also where a rollback has freed their places. */
   readonly serial: number
+  /** On the last of those that have set a paused call's clauses back: takes them away again, for that call alone. */
+  resume?: (own: ReadonlyMap<string, string>) => Leave | undefined
 }
 
 /** By name, a call's SET clauses that it has overridden for good: by which SET, at which mark, and what the clause had replaced. */
 export type Overridden = Map<string, { readonly set: Undo; readonly at: number; readonly outer: Undo }>
+
+/** Ends a stretch under SET clauses. `pauses`: the call will go on, and may yet roll back to a mark that it has taken. */
+export type Leave = (failed: boolean, pauses?: boolean) => void
 
 /** A SET, or without a value a RESET. */
 export interface SettingChange {
@@ -387,37 +392,59 @@ export class SessionSettings {
   /**
    * Sets what a function's SET clauses say. The answer sets them back, and only them, when the function rests or ends; after an
    * error everything since. `own` then has what the function goes on with. Those that it set for good are left alone, until
-   * an EXCEPTION clause takes that back.
+   * an EXCEPTION clause takes that back. After a pause, the same `own` goes on at the place in the list where it was, if nothing has
+   * been set since: so pauses do not make the list grow.
    */
-  enter(own: Map<string, string>, overridden?: Overridden): (failed: boolean) => void {
+  enter(own: Map<string, string>, overridden?: Overridden): Leave {
+    const resumed = this.#undo.at(-1)?.resume?.(own)
+    if (resumed !== undefined) return resumed
+    const isWhole = (overridden?.size ?? 0) === 0
     const mark = this.mark()
     for (const [name, value] of own) if (overridden?.has(name) !== true) this.set(name, value, true, true)
     const entered = this.#undo.slice(mark)
-    const serial = this.#serial
-    return (failed) => {
+    let serial = this.#serial
+    const leave: Leave = (failed, pauses = false) => {
       const isAsEntered = this.#undo.length === mark + entered.length && this.#undo.at(-1) === entered.at(-1)
-      if (failed || isAsEntered) {
+      if (failed || (isAsEntered && !pauses)) {
         this.undoTo(mark)
         return
       }
-      // A rollback may have gone back to before the mark.
-      const since = this.#undo.slice(this.#undo.findLastIndex((each) => each.serial <= serial) + 1)
-      for (const name of own.keys()) {
-        const earlier = overridden?.get(name)
-        if (earlier !== undefined && this.#undo[earlier.at] === earlier.set) continue
-        overridden?.delete(name)
-        const known = settingDefinition(name)?.name ?? name.toLowerCase()
-        own.set(name, this.get(name))
-        const outer = earlier?.outer ?? entered.find((each) => each.name === known)
-        if (outer === undefined) continue
-        const set = since.find((each) => each.name === known && !each.local)
-        if (set !== undefined) {
-          overridden?.set(name, { set, at: this.#undo.lastIndexOf(set), outer })
-          continue
-        }
-        this.#remember(known, (settingDefinition(name) === undefined ? this.#custom : this.#values).get(known), true)
-        this.#restore(outer)
+      const inside = this.mark()
+      this.#setBack(own, overridden, entered, serial)
+      if (!pauses || !isWhole || this.mark() === inside) return
+      this.#undo.at(-1)!.resume = (clauses) => {
+        if (clauses !== own) return undefined
+        this.undoTo(inside)
+        serial = this.#serial
+        return leave
       }
+    }
+    return leave
+  }
+  /** By further entries, so that marks stay valid. `serial`: the last one before the function's stretch. */
+  #setBack(
+    own: Map<string, string>,
+    overridden: Overridden | undefined,
+    entered: readonly Undo[],
+    serial: number,
+  ): void {
+    // A rollback may have gone back to before the mark.
+    const since = this.#undo.slice(this.#undo.findLastIndex((each) => each.serial <= serial) + 1)
+    for (const name of own.keys()) {
+      const earlier = overridden?.get(name)
+      if (earlier !== undefined && this.#undo[earlier.at] === earlier.set) continue
+      overridden?.delete(name)
+      const known = settingDefinition(name)?.name ?? name.toLowerCase()
+      const outer = earlier?.outer ?? entered.find((each) => each.name === known)
+      if (outer === undefined) continue
+      own.set(name, this.get(name))
+      const set = since.find((each) => each.name === known && !each.local)
+      if (set !== undefined) {
+        overridden?.set(name, { set, at: this.#undo.lastIndexOf(set), outer })
+        continue
+      }
+      this.#remember(known, (settingDefinition(name) === undefined ? this.#custom : this.#values).get(known), true)
+      this.#restore(outer)
     }
   }
   commit(): void {

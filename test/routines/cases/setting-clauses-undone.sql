@@ -36,3 +36,13 @@ set role clause_role;
 select who();
 select session_user, current_user;
 rollback;
+-- The clauses hold in a handler whatever the callers have set around a wait.
+create function catching() returns text language plpgsql set search_path = own as $$ begin
+  perform pg_sleep(0.01); raise 'no'; exception when others then return current_setting('search_path') || current_setting('work_mem'); end $$;
+create function noting() returns text language plpgsql set work_mem = '3MB' as $$ begin
+  set local my.note = 1; return catching() || current_setting('work_mem'); end $$;
+begin;
+select noting();
+select set_config('my.note', '2', true), catching();
+select current_setting('search_path'), current_setting('work_mem');
+commit;
