@@ -15,8 +15,10 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
 import { lookupsIn, namesIn, statementsOf, withOwnLookups } from '../binder/routine-body.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { hasEffects } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
-import { Pause } from '../executor/operator.ts'
+import { RowStore } from '../executor/memory/row-store.ts'
+import { Pause, type Steps } from '../executor/operator.ts'
 import type { Query } from '../plan/query.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Sink } from '../session/session.ts'
@@ -58,6 +60,8 @@ interface Routine {
   /** Without a plan: a statement that is no query. */
   readonly statements: readonly { readonly statement: Statement; readonly prepared: PreparedQuery | undefined }[]
   readonly result: RoutineResult
+  /** Its last statement is a SELECT with side effects. In FROM it runs to its end before the caller gets a row, as in PostgreSQL. */
+  readonly actsForRows: boolean
 }
 
 const kept = new WeakMap<Backend, Map<string, Routine>>()
@@ -164,6 +168,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     return { statement, prepared: ready.prepared }
   })
   if (nodes.length === 0) bindRoutineResult(routineContext(session, row, source, types), row, types, returns, undefined)
+  const last = statements.at(-1)?.prepared?.planned
   const routine: Routine = {
     row,
     catalogVersion: catalog.version,
@@ -172,6 +177,8 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     path: searchPath,
     statements,
     result,
+    actsForRows:
+      row.returnsSet && row.volatility === 'v' && last?.command === 'select' && hasEffects(last.plan, catalog),
   }
   if (all.size >= KEPT_MAX) all.clear()
   if (!all.has(key) && all.size % SWEPT_EVERY === 0)
@@ -218,7 +225,8 @@ export function* runSqlFunction(
     }
     const fitted = fittedTo(session, prepared, args)
     const takesOne = isLast && !row.returnsSet && result.kind !== 'void'
-    const steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted, args) : fitted, args)
+    let steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted, args) : fitted, args)
+    if (isLast && routine.actsForRows && call.columns !== undefined) steps = readAhead(session, steps)
     const next = () => steps.next()
     // The caller may stop at the first row, but what writes must end, with its checks and triggers: so the rows wait.
     const { query } = prepared
@@ -323,12 +331,7 @@ function* lockTables(
 }
 
 /** One statement of a function, in steps; each runs inside the calling statement, and sees what was committed before it. */
-function* statementSteps(
-  session: Backend,
-  row: FunctionRow,
-  prepared: PreparedQuery,
-  args: readonly Value[],
-): Generator<Pause | readonly Row[], void, undefined> {
+function* statementSteps(session: Backend, row: FunctionRow, prepared: PreparedQuery, args: readonly Value[]): Steps {
   const { planned, operator } = prepared
   refuseUnpopulated(prepared)
   const txn = session.transaction.ensure()
@@ -344,6 +347,19 @@ function* statementSteps(
     }
   } finally {
     steps.return(undefined)
+  }
+}
+
+function* readAhead(session: Backend, steps: Steps): Steps {
+  const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
+  try {
+    for (const step of steps) {
+      if (step instanceof Pause) yield step
+      else store.add(step)
+    }
+    yield* store.batches()
+  } finally {
+    store.close()
   }
 }
 

@@ -55,3 +55,10 @@ select grow();
 select count(*), sum(v) from j;
 create procedure done() language plpgsql as 'begin commit; end';
 do $$ declare r record; n int := 0; begin for r in select i from j where i <= 70 for update loop n := n + 1; call done(); end loop; raise notice '%', n; end $$;
+-- A function in SQL runs to its end in FROM, however few rows are taken.
+create sequence drawn_in_set;
+create function drawing() returns setof bigint language sql as $$ select nextval('drawn_in_set') from generate_series(1, 3000) $$;
+set work_mem = '64kB';
+select * from drawing() limit 1;
+select exists (select from drawing());
+select count(*), min(n), max(n) from drawing() n;
