@@ -424,8 +424,9 @@ export abstract class Backend implements ContextHost {
     const opens = !readOnly && this.transaction.readOnly
     if (opens && this.transaction.isInSavepoint)
       throw sqlError('25001', 'cannot set transaction read-write mode inside a read-only transaction')
-    if (opens && this.transaction.txn !== undefined)
+    if (opens && this.transaction.txn?.hasBegun === true)
       throw sqlError('25001', 'transaction read-write mode must be set before any query')
+    if (opens) this.transaction.txn?.allowWrites()
     this.transaction.readOnly = this.transaction.isSetReadOnly = readOnly
   }
   /** 25006 inside a read-only transaction. */

@@ -273,6 +273,8 @@ export interface Txn {
   readonly isolation: Isolation
   /** Before its first statement; its locks stay. */
   changeIsolation(isolation: Isolation): void
+  /** Before its first statement, for one that was begun as read-only. */
+  allowWrites(): void
   /** The snapshot reads use now. */
   readonly snapshot: Timestamp
   /** True once something was written or locked: the transaction has to commit through the log. */

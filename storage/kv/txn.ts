@@ -60,7 +60,7 @@ interface ScheduledRemoval {
 export class KvTxn extends SnapshotHolder implements Txn {
   readonly id: TxnId
   isolation: Isolation
-  readonly options: BeginOptions
+  options: BeginOptions
   /** Of the session that commits it: any session may end a prepared one. */
   onCommitting: BeginOptions['onCommitting']
   readonly owner: LockOwner
@@ -146,6 +146,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
   changeIsolation(isolation: Isolation): void {
     invariant(!this.#hasBegunStatement, 'a transaction that has begun keeps its isolation')
     this.isolation = isolation
+  }
+
+  allowWrites(): void {
+    invariant(!this.#hasBegunStatement, 'a transaction that has begun as read-only stays so')
+    this.options = { ...this.options, readOnly: false }
   }
 
   beginStatement(): void {
