@@ -424,9 +424,11 @@ export abstract class Backend implements ContextHost {
     const opens = !readOnly && this.transaction.readOnly
     if (opens && this.transaction.isInSavepoint)
       throw sqlError('25001', 'cannot set transaction read-write mode inside a read-only transaction')
-    if (opens && this.transaction.txn?.hasBegun === true)
+    const { txn } = this.transaction
+    // DO counts as a query, though it leaves the snapshot to its first one.
+    if (opens && txn !== undefined && (txn.hasBegun || this.aroundUtility !== undefined || this.callers.length > 0))
       throw sqlError('25001', 'transaction read-write mode must be set before any query')
-    if (opens) this.transaction.txn?.allowWrites()
+    if (opens) txn?.allowWrites()
     this.transaction.readOnly = this.transaction.isSetReadOnly = readOnly
   }
   /** 25006 inside a read-only transaction. */
