@@ -31,6 +31,19 @@ export function inside<T, C extends Caller>(session: Backend, caller: C, work: (
   }
 }
 
+/** For work that goes on after its callers have paused, until the answer is called. `isTop`: it may end the transaction. */
+export function keepCallers(session: Backend, isTop: boolean, ownLines: readonly string[] = []): () => void {
+  const outer = session.aroundUtility
+  session.aroundUtility = {
+    lines: [...ownLines, ...session.contextNow()],
+    callers: [...session.callers, ...(outer?.callers ?? [])],
+    isAtomic: !isTop,
+  }
+  return () => {
+    session.aroundUtility = outer
+  }
+}
+
 const known = new WeakSet<SqlError>()
 
 /** The error with its context. What only interrupts an evaluation stays as it is. */

@@ -5,6 +5,7 @@ import { LANGUAGE } from '../catalog/languages.ts'
 import type { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { RecordValue, type Value } from '../types/value.ts'
+import { keepCallers } from './context.ts'
 import { runPlpgsqlProcedure } from './plpgsql/functions.ts'
 import { ownWork, refuseToWait } from './plpgsql/queries.ts'
 import { checkExecute, keepingScope } from './rights.ts'
@@ -20,8 +21,16 @@ export function* runProcedure(
   checkExecute(session, row)
   if (row.language === LANGUAGE.plpgsql) return yield* runPlpgsqlProcedure(session, row, args, isTop)
   if (session.mustAnswer) yield* refuseToWait()
-  const out = yield* ownWork(session, Promise.resolve(keepingScope(session, () => runSqlProcedure(session, row, args))))
-  if (out === undefined) return null
-  const types = (row.allArgTypes ?? []).filter((_, i) => 'ob'.includes(row.argModes![i]!))
-  return new RecordValue(out, types)
+  const leave = keepCallers(session, isTop)
+  try {
+    const out = yield* ownWork(
+      session,
+      Promise.resolve(keepingScope(session, () => runSqlProcedure(session, row, args))),
+    )
+    if (out === undefined) return null
+    const types = (row.allArgTypes ?? []).filter((_, i) => 'ob'.includes(row.argModes![i]!))
+    return new RecordValue(out, types)
+  } finally {
+    leave()
+  }
 }

@@ -684,6 +684,8 @@ export abstract class Backend implements ContextHost {
     if (this.stopped.size > 0) {
       for (const each of this.stopped) each.return(undefined)
       this.stopped.clear()
+      // They have ended after their callers, and may have put those back.
+      this.aroundUtility = undefined
     }
     this.#reports.tell(this.sink, this.awaitsSync)
     if (this.#leftovers !== undefined && this.transaction.block === 'idle') this.#leftovers.tell(this.sink)

@@ -37,3 +37,25 @@ table m;
 `)
   expect(text).toContain('f\n7\n')
 })
+
+test('a block takes back what follows a commit below a procedure in SQL', async () => {
+  const text = await answers(`create table t (a int);
+create procedure commits() language plpgsql as $$ begin commit; end $$;
+create procedure passes() language sql as 'select 1; call commits()';
+do $$ begin insert into t values (1); begin call passes(); insert into t values (2); raise 'no'; exception when raise_exception then end; end $$;
+select sum(a) from t;
+`)
+  expect(text).toContain('sum\n1\n')
+})
+
+test('a procedure in SQL does not let a function commit', async () => {
+  const text = await answers(`create table t (a int);
+create procedure commits() language plpgsql as $$ begin commit; end $$;
+create procedure passes() language sql as 'insert into t values (0); call commits()';
+create function f(a int) returns int language plpgsql as $$ begin call passes(); return a; end $$;
+insert into t select f(a) from generate_series(1, 3) a;
+select count(*) from t;
+`)
+  expect(text).toContain('ERROR:  2D000')
+  expect(text).toContain('count\n0\n')
+})

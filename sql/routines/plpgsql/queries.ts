@@ -39,7 +39,7 @@ import { executeParameters, preparedStatement } from '../../session/utilities/pr
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
-import { inside } from '../context.ts'
+import { inside, keepCallers } from '../context.ts'
 import { keepingScope } from '../rights.ts'
 import { silentSink } from '../silent-sink.ts'
 import { type Generation, generationOf } from './generation.ts'
@@ -374,12 +374,7 @@ export function* utilityRows(
     fields: (given: readonly Field[]) => void (fields = given),
     row: (row: Row) => void rows.push([...row]),
   }
-  const outer = session.aroundUtility
-  session.aroundUtility = {
-    lines: [...(fragment === undefined ? [] : [contextOf(fragment)]), ...session.contextNow()],
-    callers: [...session.callers, ...(outer?.callers ?? [])],
-    isAtomic: frame.isTop !== true,
-  }
+  const leave = keepCallers(session, frame.isTop === true, fragment === undefined ? [] : [contextOf(fragment)])
   try {
     const running = keepingScope(session, () =>
       session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
@@ -389,7 +384,7 @@ export function* utilityRows(
   } catch (thrown) {
     throw fragment === undefined ? toSqlError(thrown) : inQuery(toSqlError(thrown), fragment)
   } finally {
-    session.aroundUtility = outer
+    leave()
     renew(frame)
   }
 }
