@@ -85,3 +85,19 @@ test.each([
   await other('commit;\n')
   expect(await waiting).toContain('\n4MB\n')
 })
+
+test('a timeout ends the triggers below a subquery that cannot pause', async () => {
+  const [own] = await twoSessions()
+  await own(`create table t as select 1 as a;
+    create function spin() returns trigger language plpgsql as $$ begin loop end loop; end $$;
+    create trigger spin before insert on t for each row execute function spin();
+    create function add(int) returns setof int language sql as 'insert into t values ($1) returning a';
+  `)
+  const text = await own(`begin;
+    set local statement_timeout = 200;
+    select from t a left join t b on (select max(x) from add(a.a + b.a) x) < b.a;
+    rollback;
+  `)
+  expect(text).toContain('57014')
+  expect(await own('select pg_trigger_depth();\n')).toContain('\n0\n')
+})

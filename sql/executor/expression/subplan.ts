@@ -201,10 +201,8 @@ function asked<T>(x: Execution, start: () => Asking<T>, atOnce?: () => T | undef
         const { value, done } = withInterludes(() => goingOn.next(), false)
         if (done && isResumed && calls !== undefined) (calls.slowAnswers ??= new Map()).set(start, value)
         if (done) return value
-        if (value.promise !== undefined && mustNotWait) {
-          goingOn.return(undefined as never)
+        if (value.promise !== undefined && mustNotWait)
           throw value instanceof OwnWork ? cannotWait() : new Suspend(value.promise, 'Lock')
-        }
         if (!mayPause) {
           withInterludes(lookUp, false)
           continue
@@ -215,6 +213,9 @@ function asked<T>(x: Execution, start: () => Asking<T>, atOnce?: () => T | undef
         x.stoppedBy = value
         throw SLICE_OVER
       }
+    } catch (error) {
+      if (!stopped) goingOn.return(undefined as never)
+      throw error
     } finally {
       x.context.retry = retry
       x.context.mustAnswer = mustAnswer
