@@ -6,7 +6,7 @@ import { allows, securable } from '../catalog/privileges/privileges.ts'
 import { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { checkIdentity } from '../session/control.ts'
-import type { Overridden } from '../session/settings/settings.ts'
+import type { Leave, Overridden } from '../session/settings/settings.ts'
 import { sqlError } from '../types/error.ts'
 import { keepingView } from './own-view.ts'
 
@@ -26,7 +26,7 @@ export function scopeOf(session: Backend, row: FunctionRow): Inside {
   const overridden: Overridden = new Map()
   return (work, isPause) => {
     for (const [name, value] of own) if (!overridden.has(name)) checkIdentity(session, name, value)
-    const leave = session.settings.enter(own, overridden)
+    const leave = enterClauses(session, own, overridden)
     let failed = true
     let pauses = false
     entered.push({ session, own })
@@ -43,6 +43,24 @@ export function scopeOf(session: Backend, row: FunctionRow): Inside {
 }
 /** The SET clauses of the calls that are on the stack. */
 const entered: { readonly session: Backend; readonly own: ReadonlyMap<string, string> }[] = []
+
+const READ_ONLY = 'transaction_read_only'
+
+/** READ ONLY is kept by the transaction, so the settings cannot set it back. */
+function enterClauses({ settings, transaction }: Backend, own: Map<string, string>, overridden?: Overridden): Leave {
+  const mode = own.get(READ_ONLY)
+  if (mode === undefined) return settings.enter(own, overridden)
+  const { txn, readOnly, isSetReadOnly } = transaction
+  const leave = settings.enter(own, overridden)
+  // After a pause, `enter` brings back only the values that it keeps.
+  settings.set(READ_ONLY, mode, true, true)
+  return (failed, pauses) => {
+    leave(failed, pauses)
+    if (transaction.txn !== txn) return
+    transaction.readOnly = readOnly
+    transaction.isSetReadOnly = isSetReadOnly
+  }
+}
 
 /**
  * Starts a routine's statement that may go on asynchronously, as DDL does. By then the routine has paused and left its scope, so its
@@ -67,7 +85,7 @@ function keepingIdentity<T>(session: Backend, start: () => T | Promise<T>): T | 
   resume = () => {
     if (!session.running || session.isInterrupted) return
     const outer = identityOf(session)
-    const leaveSettings = settings.enter(own)
+    const leaveSettings = enterClauses(session, own)
     assume(session, inner)
     leave = () => {
       leaveSettings(false)

@@ -14,7 +14,7 @@ import { compileCursor } from './cursors.ts'
 import { declare } from './declarations.ts'
 import { type Evaluate, expression, type Wanted } from './expressions.ts'
 import { compileLoop } from './loops.ts'
-import { END, type Frame, type HandlerSite, type Instruction, leaveLoops } from './machine.ts'
+import { END, type Frame, type HandlerSite, type Instruction, leaveBlocks, leaveLoops } from './machine.ts'
 import { compileMessage } from './messages.ts'
 import { compileSql } from './rows.ts'
 import { attributesOf, Scope, type Variable } from './scope.ts'
@@ -122,7 +122,7 @@ function compileHandled(c: Compiler, block: Block, handlers: readonly Handler[],
   compileAll(c, block.body)
   c.active--
   c.emit(() => (frame) => {
-    frame.active.pop()
+    leaveBlocks(frame, 1)
     return exit.at
   })
   c.handling++
@@ -173,7 +173,7 @@ function leave(c: Compiler, active: number, handling: number): void {
   if (c.active === active && c.handling === handling) return
   const [blocks, handlers] = [c.active - active, c.handling - handling]
   c.emit((next) => (frame) => {
-    frame.active.length -= blocks
+    leaveBlocks(frame, blocks)
     frame.handling.length -= handlers
     return next
   })

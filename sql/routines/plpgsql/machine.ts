@@ -244,6 +244,11 @@ export function leaveLoops({ code, loops }: Frame, to: number): number {
   return to
 }
 
+/** Ends the innermost blocks with EXCEPTION without an error. READ ONLY ends with the block that set it, as with a savepoint. */
+export function leaveBlocks(frame: Frame, count: number): void {
+  for (let i = 0; i < count; i++) frame.session.transaction.readOnly = frame.active.pop()!.mark.readOnly
+}
+
 /** Lets others run. A cancel that comes meanwhile is thrown here if this call or one of its callers handles it. */
 function* giveWay(frame: Frame): Generator<Pause, void, undefined> {
   const { session } = frame
@@ -268,7 +273,10 @@ function advance(frame: Frame): Stop {
   const { instructions } = frame.code
   try {
     for (let at = frame.at; ; ) {
-      if (at === END) return undefined
+      if (at === END) {
+        leaveBlocks(frame, frame.active.length)
+        return undefined
+      }
       frame.at = at
       const next = instructions[at]!(frame)
       frame.calls?.finish()

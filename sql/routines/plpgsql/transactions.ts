@@ -52,14 +52,14 @@ function* end(frame: Frame, kind: 'commit' | 'rollback', chain: boolean, next: n
     if (committing !== undefined) yield* waitFor(session, committing)
   }
   session.beginImplicit(clockMicros())
-  // A caller's block with EXCEPTION can now take back only what the new transaction does, but all of that.
-  for (const caller of [...session.callers, ...(session.aroundUtility?.callers ?? [])])
-    if (caller instanceof Frame) for (const block of caller.active) block.mark = transaction.statementMark()
   if (chain) {
     transaction.setIsolation(isolationName)
     transaction.readOnly = readOnly
     transaction.deferrable = deferrable
   }
+  // A caller's block with EXCEPTION can now take back only what the new transaction does, but all of that.
+  for (const caller of [...session.callers, ...(session.aroundUtility?.callers ?? [])])
+    if (caller instanceof Frame) for (const block of caller.active) block.mark = transaction.statementMark()
   renew(frame)
   return next
 }
