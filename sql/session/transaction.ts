@@ -135,7 +135,9 @@ export class Transaction {
     const { catalogs, databaseOid, young } = this.#host
     const newest = this.#earlier?.() ?? this.#editor ?? catalogs.catalog(databaseOid)
     const { txn, readsAsCaller } = this
-    if ((this.isolation === 'read-committed' && !readsAsCaller) || txn?.hasBegun !== true) return newest
+    if (txn === undefined) return newest
+    const readsNewest = (this.isolation === 'read-committed' && !readsAsCaller) || !txn.hasBegun
+    if (readsNewest && !this.#atSnapshot.isFilling) return newest
     const { snapshot } = txn
     if (!readsAsCaller) return this.#atSnapshot.of(newest, snapshot, young)
     if (snapshot < (this.#missedAt ?? Infinity) && young.since(snapshot) !== undefined) this.#missedAt = snapshot
@@ -146,6 +148,11 @@ export class Transaction {
     this.#atSnapshot.filledFrom(index.storageId, this.ensure().written)
     if (this.isolation !== 'read-committed' && this.ensure().isSpanChanged(rowSpan(this.#host.databaseOid, table)))
       this.#atSnapshot.leaveUnread(index.storageId)
+  }
+  /** The functions in an index may read its table: their plans do without the indexes that lack entries yet. */
+  withoutIndexes<T>(indexes: readonly RelationRow[], work: () => T | Promise<T>): Promise<T> {
+    const storageIds = indexes.flatMap(({ index, storageId }) => (index!.clustered ? [] : storageId))
+    return this.#atSnapshot.whileFilling(storageIds, work)
   }
   /** While rows are on their way to new storage, statements of functions do not see the changes that have been made since the mark. */
   async withoutChanges<T>(since: number, work: () => Promise<T>): Promise<T> {

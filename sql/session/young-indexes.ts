@@ -65,6 +65,8 @@ export class YoungIndexes {
 export class CatalogAtSnapshot {
   /** Filled by the transaction itself. */
   #own: readonly Unseen[] = []
+  /** Being filled, or waiting for their turn. */
+  #unfilled: readonly number[] = []
   /** All that it has filled, and how far it had written before each. */
   #filled: { readonly storageId: number; readonly written: number }[] = []
   /** So many of them are not hidden in `#view`. */
@@ -78,16 +80,32 @@ export class CatalogAtSnapshot {
     const young = indexes.since(snapshot)
     let seen = this.#filled.length
     while (seen > 0 && this.#filled[seen - 1]!.written >= hiddenFrom) seen--
-    if (young === undefined && this.#own.length === 0 && seen === this.#filled.length) return newest
+    if (young === undefined && this.#own.length === 0 && !this.isFilling && seen === this.#filled.length) return newest
     // One that is filled later comes with a newer catalog.
     if (this.#version !== newest.version || this.#snapshot !== snapshot || this.#seen !== seen) {
       const hidden = this.#filled.slice(seen).map(({ storageId }) => storageId)
       this.#seen = seen
       this.#version = newest.version
       this.#snapshot = snapshot
-      this.#view = newest.without(new Set([...(young ?? []), ...this.#own, ...hidden]))
+      this.#view = newest.without(new Set([...(young ?? []), ...this.#own, ...this.#unfilled, ...hidden]))
     }
     return this.#view!
+  }
+
+  get isFilling(): boolean {
+    return this.#unfilled.length > 0
+  }
+
+  async whileFilling<T>(storageIds: readonly number[], work: () => T | Promise<T>): Promise<T> {
+    const added = storageIds.filter((each) => !this.#unfilled.includes(each))
+    this.#unfilled = [...this.#unfilled, ...added]
+    this.#version = undefined
+    try {
+      return await work()
+    } finally {
+      this.#unfilled = this.#unfilled.filter((each) => !added.includes(each))
+      this.#version = undefined
+    }
   }
 
   filledFrom(storageId: number, written: number): void {

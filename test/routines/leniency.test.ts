@@ -59,3 +59,21 @@ select count(*) from t;
   expect(text).toContain('ERROR:  2D000')
   expect(text).toContain('count\n0\n')
 })
+
+test.each([
+  ['table', 'reindex table t'],
+  ['table', 'alter table t add primary key (b)'],
+  ['materialized view', 'refresh materialized view t'],
+])("an index's function may read its %s during: %s", async (kind, statement) => {
+  const text = await answers(`create ${kind} t as select n as a, -n as b from generate_series(1, 20) n;
+create function b_of(int) returns int immutable language plpgsql as $$ begin return (select b from t where a = $1); end $$;
+set enable_seqscan = off;
+create index on t (a, b_of(a));
+create index later on t (a);
+${statement};
+drop index later;
+select b from t where a = 5 and b_of(a) = -5;
+`)
+  expect(text).not.toContain('ERROR')
+  expect(text).toContain('b\n-5\n')
+})

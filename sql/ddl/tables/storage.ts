@@ -45,15 +45,16 @@ export async function fillIndex(ddl: Ddl, table: RelationRow, index: RelationRow
     relation: table.oid,
     parameters: () => ({ ...indexProgress(ddl, index.oid, BTREE), 11: SCANNING, 12: total, 13: done.rows }),
   }
-  const building = asOwner(ddl.session, table.owner, () =>
-    reporting(ddl.session, progress, () =>
-      drivePauses(
-        ddl,
-        buildIndex(execution(ddl), compileEnv(ddl.editor, 'often'), table, index, done, isUpgraded(ddl)),
+  const build = () =>
+    asOwner(ddl.session, table.owner, () =>
+      reporting(ddl.session, progress, () =>
+        drivePauses(
+          ddl,
+          buildIndex(execution(ddl), compileEnv(ddl.editor, 'often'), table, index, done, isUpgraded(ddl)),
+        ),
       ),
-    ),
-  )
-  const rows = await building.catch((error: unknown) => {
+    )
+  const rows = await ddl.session.transaction.withoutIndexes([index], build).catch((error: unknown) => {
     throw error instanceof KvError && error.reason.kind === 'too-large' ? entriesTooLarge(index) : error
   })
   if (method === 'ivfflat') noticeOfLittleData(ddl, rows, vector)
@@ -80,7 +81,19 @@ export async function refillIndex(ddl: Ddl, index: RelationRow): Promise<void> {
 export async function refillIndexes(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): Promise<void> {
   const table = current(ddl, tableOid)
   if (indexes.some((each) => current(ddl, each).index!.clustered)) await reorderTable(ddl, table, table)
-  else for (const each of indexes) await refillIndex(ddl, current(ddl, each))
+  else await fillInTurn(ddl, indexes, (index) => refillIndex(ddl, index))
+}
+
+/** For indexes whose entries are all missing or stale: none is read before its turn. */
+export async function fillInTurn(
+  ddl: Ddl,
+  indexes: readonly Oid[],
+  fill: (index: RelationRow) => void | Promise<void>,
+): Promise<void> {
+  for (const [at, each] of indexes.entries()) {
+    const later = indexes.slice(at + 1).map((index) => current(ddl, index))
+    await ddl.session.transaction.withoutIndexes(later, () => fill(current(ddl, each)))
+  }
 }
 
 const execution = (ddl: Ddl) => ddl.session.runner.newExecution(ddl.session.transaction.ensure(), 0, [])
@@ -118,7 +131,7 @@ export async function rewriteTable(
   ddl.session.hooks.ended.push((committed) => {
     if (committed) ddl.session.server.young.moved(next.storageId, ddl.session.kv.now(), 'statements')
   })
-  for (const each of next.indexes) await refillIndex(ddl, current(ddl, each))
+  await fillInTurn(ddl, next.indexes, (index) => refillIndex(ddl, index))
   return current(ddl, after.oid)
 }
 

@@ -31,7 +31,7 @@ import {
 import { requireUsageIn } from '../privileges/type-usage.ts'
 import { firstRow, fullName, ownQuery, runFill } from '../query.ts'
 import { optionList } from '../tables/options.ts'
-import { fillIndex, refuseOlderReaders, replaceStorage } from '../tables/storage.ts'
+import { fillIndex, fillInTurn, refuseOlderReaders, replaceStorage } from '../tables/storage.ts'
 import { newRelation, putTable } from '../tables/table-create.ts'
 import { columnsFrom, settled } from './views.ts'
 
@@ -95,9 +95,10 @@ async function refresh(ddl: Ddl, node: RefreshMatViewStmt): Promise<void> {
   const { indexes } = row
   const table = await asOwner(ddl.session, row.owner, () => fillAnew(ddl, row, keeps))
   const filled = become(ddl, { ...current(ddl, table.oid), indexes }, query, keeps)
+  // The functions in its indexes see the new rows.
+  ddl.session.transaction.ensure().hideFrom(undefined)
   // A function that waits in an index does not have the query run again.
-  for (const each of indexes)
-    await ddl.session.runner.restartable(() => fillIndex(ddl, filled, current(ddl, each)), true)
+  await fillInTurn(ddl, indexes, (index) => ddl.session.runner.restartable(() => fillIndex(ddl, filled, index), true))
 }
 
 const asTable = (ddl: Ddl, { view: _, populated: __, ...rest }: RelationRow): RelationRow =>
