@@ -66,23 +66,19 @@ export interface EntryRows {
   readonly hasVariable: boolean
 }
 
-/** Undefined: the entries do not hold all of these columns. */
-export function entryRows(
-  catalog: Catalog,
-  table: RelationRow,
-  index: RelationRow,
-  wanted: readonly number[],
-): EntryRows | undefined {
-  const ofEntry = partsOf(catalog, table, index.index!.keys)
-  const ofRowKey = partsOf(catalog, table, clusteredIndex(catalog, table)?.index?.keys ?? [])
-  const parts = [...ofEntry, ...ofRowKey]
+/** Whether the entries of a secondary index hold all of these columns. */
+export const covers = (catalog: Catalog, index: RelationRow, wanted: readonly number[]): boolean =>
+  coveringParts(catalog, index, wanted) !== undefined
+
+/** Undefined: they do not. */
+export function entryRows(catalog: Catalog, index: RelationRow, wanted: readonly number[]): EntryRows | undefined {
+  const found = coveringParts(catalog, index, wanted)
+  if (found === undefined) return undefined
+  const { table, ofEntry, ofRowKey, partOf } = found
   const { slots, widths } = layoutOf(table, catalog)
-  const columns: EntryRows['columns'][number][] = []
-  for (const attribute of new Set(wanted.toSorted((a, b) => a - b))) {
-    const part = parts.find((each) => each.attribute === attribute)
-    if (part === undefined || attribute <= 0) return undefined
-    columns.push({ slot: slots[attribute - 1]!, part })
-  }
+  const columns = slots
+    .filter(({ number }) => wanted.includes(number))
+    .map((slot) => ({ slot, part: partOf(slot.number)! }))
   const isRead = (part: Part): boolean => columns.some((column) => column.part === part)
   const slotCount = Math.max(0, ...wanted)
   return {
@@ -95,6 +91,16 @@ export function entryRows(
     slotBytes: widths[slotCount]!,
     hasVariable: columns.some(({ slot }) => isVariable(slot.kind)),
   }
+}
+
+function coveringParts(catalog: Catalog, index: RelationRow, wanted: readonly number[]) {
+  const table = catalog.relation(index.index!.table)!
+  const ofEntry = partsOf(catalog, table, index.index!.keys)
+  const ofRowKey = partsOf(catalog, table, clusteredIndex(catalog, table)?.index?.keys ?? [])
+  const parts = ofEntry.concat(ofRowKey)
+  const partOf = (attribute: number) => parts.find((part) => part.attribute === attribute)
+  const hasAll = wanted.every((attribute) => attribute > 0 && partOf(attribute) !== undefined)
+  return hasAll ? { table, ofEntry, ofRowKey, partOf } : undefined
 }
 
 /** As far as their forms are known: behind that, nobody knows where a column begins. */

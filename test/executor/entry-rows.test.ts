@@ -93,3 +93,10 @@ test('over many pages, in joins, of added columns and beside own writes', async 
       expect(await sorted(query)).toEqual(await sorted(queries('k + 0')[i]!))
   }
 })
+
+test('of two indexes, the one that covers a query is taken', async () => {
+  await run(`create table orders (id int primary key, customer int, cents int, day date);
+    create index by_day on orders (customer, day); create index by_cents on orders (customer, cents)`)
+  for (const column of ['day', 'cents'])
+    expect(await run(`explain select ${column} from orders where customer = 1`)).toContain(`using by_${column}`)
+})

@@ -73,10 +73,7 @@ export function indexWay(
   const entriesDo = plan.wanted.length === 0 && !plan.withKey && plan.filter === undefined
   const fetches = !index.clustered && !entriesDo
   const { catalog } = env
-  const covering =
-    fetches && !plan.withKey
-      ? entryRows(catalog, catalog.relation(plan.table)!, catalog.relation(plan.index)!, plan.wanted)
-      : undefined
+  const covering = fetches && !plan.withKey ? entryRows(catalog, catalog.relation(plan.index)!, plan.wanted) : undefined
   return {
     index,
     bounds,

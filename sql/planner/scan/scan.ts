@@ -4,6 +4,7 @@
  */
 
 import { invariant } from '../../../storage/keys/invariant.ts'
+import { covers } from '../../access/entry-rows.ts'
 import { systemColumn } from '../../catalog/builtin/system-columns.ts'
 import type { Catalog, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { hasKeyOrder } from '../../catalog/types/collations.ts'
@@ -206,8 +207,15 @@ function indexPaths(
     r.beside(undefined, usedIn).size === 0
   const entries = isCounted ? [] : given
   const inOrder = indexOrder(catalog, info, r.relation, relation, false)
-  // Rows that lie side by side are fetched in about half the time.
-  const closeness = inOrder.length === 0 ? 0 : r.estimator.correlation(inOrder[0]!.expression, r.relations) ** 2
+  const wanted = entries.flatMap((e) => (e.kind === 'var' && e.column !== ROW_KEY ? e.column : []))
+  const isCovered =
+    !info.clustered && !unique && used.size > 0 && !r.wanted.has(ROW_KEY) && covers(catalog, index, wanted)
+  // Rows that lie side by side are fetched in about half the time. Covered ones count alike: a writer still fetches them.
+  const closeness = isCovered
+    ? 1
+    : inOrder.length === 0
+      ? 0
+      : r.estimator.correlation(inOrder[0]!.expression, r.relations) ** 2
   const perRow =
     info.clustered || isCounted ? COST.row : COST.row + COST.indexRow + COST.seek * (0.8 - 0.35 * closeness)
   const tiedIn = ({ expression, nullsFirst }: Order): number => {
@@ -232,9 +240,7 @@ function indexPaths(
         kind: 'index-scan',
         table: relation.oid,
         alias: relation.alias,
-        wanted: entries
-          .filter((e) => e.kind === 'var' && e.column !== ROW_KEY)
-          .map((e) => (e as { column: number }).column),
+        wanted,
         withKey: r.wanted.has(ROW_KEY),
         filter: filterOf(rest, r.guards, lower),
         index: index.oid,
