@@ -1,0 +1,2 @@
+export const LEADING_SPREAD: RegExp
+export function withSharedClasses(source: string): string
