@@ -56,8 +56,10 @@ export class BulkInserter implements Progress {
     this.#where = where && compilePredicate(overRow(where, table), env).bind(x)
     const unlisted = table.columns.filter(({ dropped, number }) => !dropped && columns?.includes(number) === false)
     const computed = [where, ...unlisted.map((column) => column.default ?? domainDefault(env.catalog, column.type))]
-    const isDrained = !watchesInserts(table, env.catalog)
-    this.#isRowByRow = computed.some((e) => e !== undefined && goesRowByRow(e, { ...env, isDrained }))
+    const isObserved = watchesInserts(table, env.catalog)
+    this.#isRowByRow = computed.some(
+      (e) => e !== undefined && goesRowByRow(e, { ...env, isDrained: !isObserved, isObserved }),
+    )
   }
 
   /** Takes the rows over. Answers how many went in (all that WHERE lets in). */

@@ -62,11 +62,14 @@ interface Upsert {
   readonly values: Compiled<MutableRow>
 }
 
-export function compileInsert(plan: InsertPlan, env: CompileEnv): Operator {
-  const table = env.catalog.relation(plan.table)
+export function compileInsert(plan: InsertPlan, around: CompileEnv): Operator {
+  const table = around.catalog.relation(plan.table)
   invariant(table !== undefined, `relation ${plan.table}`)
   const { conflict } = plan
-  const isWatched = watchesInserts(table, env.catalog) || expressionsOf(plan).some((e) => goesRowByRow(e, env))
+  const actsOnRows = watchesInserts(table, around.catalog)
+  // A trigger may change a setting that RETURNING or the next row's default reads.
+  const env = actsOnRows ? { ...around, isObserved: true } : around
+  const isWatched = actsOnRows || expressionsOf(plan).some((e) => goesRowByRow(e, env))
   const input = env.compilePlan(plan.input, isWatched ? env : { ...env, isDrained: true })
   const insert: Insert = {
     plan,
