@@ -249,7 +249,7 @@ export class Router implements RangeLog {
     const first = parts.shift()!
     // The cuts of a dropped table go first: after a crash its removal is found again, and they would not be.
     if (purged.length > 0)
-      await this.#reshape(purged.reduce(this.#mergeIfTogether, this.#directory)).catch((error: Error) => {
+      await this.#mergePurged(purged).catch((error: Error) => {
         refusal = error
       })
     const sorted = sortByRange(first, this.#directory)
@@ -408,6 +408,16 @@ export class Router implements RangeLog {
     const note = async () => settled() !== this.#directory && (await this.#inTurn(() => this.#reshape(settled())))
     if (this.#system.log.coordinating !== undefined)
       this.#repeat(SETTLE_MS, () => this.#directory.ranges.some(isMoving), note)
+  }
+
+  /** A range that has lost its majority may not be listed as away yet: no group could be founded in its place. */
+  async #mergePurged(spans: readonly KeySpan[]): Promise<void> {
+    const merged = spans.reduce(this.#mergeIfTogether, this.#directory)
+    const answers = givers(this.#directory, merged).flatMap(({ id }) => this.#services.get(id)!.log.readBarrier() ?? [])
+    await all(answers).catch((error: unknown) => {
+      throw notCommitted(error)
+    })
+    await this.#reshape(merged)
   }
 
   /** Cuts between ranges that lie apart stay, until placement takes them away. */

@@ -1,5 +1,5 @@
 /** What a range's service promises to coordinators that race, and what the directory makes of splits and merges. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { key, logIndex, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
@@ -16,6 +16,7 @@ import { openMachine } from '../../storage/range/machine.ts'
 import { Absences } from '../../storage/router/absences.ts'
 import { type Directory, merge, readDirectory, split, unite, writeChange } from '../../storage/router/directory.ts'
 import { place, writeReshaped } from '../../storage/router/reshaping.ts'
+import { openRouter } from '../../storage/router/router.ts'
 import { RangeService } from '../../storage/router/service.ts'
 
 const keyOf = (row: number, table = 1) => int32Key(rowKeyPrefix(5, table), row)
@@ -212,4 +213,55 @@ test.each([1000, 1001])('no deleted row shows while garbage goes in pieces (keys
   expect(await kv.collectGarbage()).toBe(2 * keys.length)
   await kv.close()
   expect(shown).toBe(0)
+})
+
+/** A coordinator of ranges 2, 3 and 4; the last two begin at rows 10 and 20. Those in `leaderless` refuse everything. */
+async function coordinating(leaderless: ReadonlySet<number>) {
+  const engine = openMemoryEngine()
+  const whole = readDirectory(engine)
+  const batch = engine.createBatch()
+  writeChange(batch, whole, split(split(whole, keyOf(10)), keyOf(20)))
+  await engine.write(batch, 'synced')
+  const hidden = new Set<number>()
+  const openLog: OpenLog = async (id, machine) => {
+    const log = await openLocalLog(engine)(id, machine)
+    const append = log.append.bind(log)
+    return Object.assign(log, {
+      append: (written, done) =>
+        leaderless.has(id) ? void setTimeout(done, 1, rangeAway(id), logIndex(0)) : append(written, done),
+      readBarrier: () => (leaderless.has(id) ? Promise.reject(rangeAway(id)) : undefined),
+      coordinating: { takesPlaces: () => true, waitMs: () => 100, resign() {} },
+      far: {
+        position: { index: leaderless.has(id) ? 0 : 1, term: 1 },
+        peek: async ({ from, to }) => [...engine.scanRaw('raft', from, to)],
+        hide: (isHidden) => void (isHidden ? hidden.add(id) : hidden.delete(id)),
+        showUpTo() {},
+        whole: () => [nodeId(1)],
+        settledAt: () => undefined,
+      },
+    } satisfies Partial<RangeLog>)
+  }
+  const machine = openMachine(engine, 'range/1', () => {})
+  const router = await openRouter(await openLog(rangeId(1), machine), {
+    engine,
+    clock: systemClock,
+    openLog,
+    united() {},
+  })
+  onTestFinished(() => router.close())
+  return { router, hidden }
+}
+
+test("a dropped table's cuts stay until their ranges have leaders", async () => {
+  const leaderless = new Set<number>()
+  const { router } = await coordinating(leaderless)
+  const batch = new WriteBatch()
+  batch.purgeRange(keyOf(15), keyOf(25))
+  const purge = () => new Promise((resolve) => router.append(batch, resolve))
+  leaderless.add(3).add(4)
+  expect(await purge()).toMatchObject({ reason: { kind: 'range-away' } })
+  expect(router.directory.ranges).toHaveLength(4)
+  leaderless.clear()
+  await expect.poll(purge).toBeUndefined()
+  expect(router.directory.ranges).toHaveLength(3)
 })
