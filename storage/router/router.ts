@@ -130,7 +130,7 @@ export class Router implements RangeLog {
       () => !takeover.isDone,
       async () => {
         const work = await takeover.look()
-        if (work !== undefined) await this.#inTurn(work)
+        if (work !== undefined) await this.#inTurn(() => work().catch(this.#noteAbsence))
       },
     )
     this.#settleSoon()
@@ -153,6 +153,12 @@ export class Router implements RangeLog {
       this.#repeat(pauseMs, isNeeded, work)
     }
     this.#options.clock.after(pauseMs, () => void again())
+  }
+
+  /** For work that is repeated in turn with commits: it is not to wait for that range again. */
+  readonly #noteAbsence = (error: unknown): void => {
+    if (!isAway(error)) throw error
+    this.#absences.add(error.reason.range)
   }
 
   get directory(): Directory {
@@ -326,10 +332,7 @@ export class Router implements RangeLog {
   #tidySoon(): void {
     const tidy = async (): Promise<void> => {
       if (this.#absences.ranges.size > 0) return
-      await this.#coordinator.finishLeftovers().catch((error: unknown) => {
-        if (!isAway(error)) throw error
-        this.#absences.add(error.reason.range)
-      })
+      await this.#coordinator.finishLeftovers().catch(this.#noteAbsence)
     }
     if (this.#system.log.coordinating !== undefined)
       this.#repeat(

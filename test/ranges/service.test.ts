@@ -265,3 +265,11 @@ test("a dropped table's cuts stay until their ranges have leaders", async () => 
   await expect.poll(purge).toBeUndefined()
   expect(router.directory.ranges).toHaveLength(3)
 })
+
+test('a range that a new coordinator has missed is served when it is back, though another has gone since', async () => {
+  const leaderless = new Set([3])
+  const { hidden } = await coordinating(leaderless)
+  expect([...hidden]).toEqual([3])
+  leaderless.add(4).delete(3)
+  await expect.poll(() => [...hidden], { timeout: 10_000 }).toEqual([])
+})
