@@ -13,7 +13,7 @@
  * ranges, and no reader meets a prepared write. A commit for a range without a leader is called off, so that others can go on
  * (absences.ts). One whose outcome is not known ends the router: its successor finishes what is left before anybody reads or writes.
  *
- * A split or merge moves no rows. It is one entry of the system range, for which commits stand still: no prepared write outlives it.
+ * A split or merge moves no rows. It is one entry of the system range, for which commits stand still: none is applied across it.
  */
 import { asWriteBatch, WriteBatch } from '../engine/batch.ts'
 import type { Batch, Engine } from '../engine/engine.ts'
@@ -489,7 +489,8 @@ export class Router implements RangeLog {
     const before = this.#directory
     if (this.#ended !== undefined) throw this.#ended
     if (wanted === before) return false
-    if (this.#coordinator.hasLeftovers && wanted.lastId !== before.lastId) {
+    // Records and pieces go with their range. After a split they are still found, and a range that is served has none to apply.
+    if (this.#coordinator.hasLeftovers && wanted.ranges.length < before.ranges.length) {
       const [away] = this.#absences.ranges
       if (away !== undefined) throw rangeAway(away)
       await this.#coordinator.finishLeftovers()

@@ -273,3 +273,9 @@ test('a range that a new coordinator has missed is served when it is back, thoug
   leaderless.add(4).delete(3)
   await expect.poll(() => [...hidden], { timeout: 10_000 }).toEqual([])
 })
+
+test('while a range may keep a piece of a commit, others are split, but none is merged away', async () => {
+  const { router } = await coordinating(new Set([4]))
+  expect(await router.split(keyOf(5))).toBe(true)
+  await expect(router.merge({ from: keyOf(5), to: keyOf(6) })).rejects.toMatchObject({ reason: { kind: 'range-away' } })
+})
