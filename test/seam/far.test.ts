@@ -252,6 +252,24 @@ describe('rows on other nodes', () => {
     expect(far.changedSince(rowKey(0), rowKey(101), timestamp(20))).toBe(true)
   })
 
+  test('a checkpoint does not stand for a range that may have versions of a commit that was called off', async () => {
+    const { far, holders, whereabouts } = await cluster([0, 1, 2])
+    holders[0]!.engine.checkpoint = async () => {}
+    expect(await far.checkpointOwn!('')).toBeUndefined()
+    whereabouts.setNeeded(rangeId(3), 5, AT)
+    expect(await far.checkpointOwn!('')).toEqual([{ from: rowKey(100), to: rowKey(200) }])
+  })
+
+  test('nor for later commits, while a copy lags behind those', async () => {
+    const { far, holders, whereabouts } = await cluster([0, 1, 2])
+    holders[0]!.engine.checkpoint = async () => whereabouts.setApplied(rangeId(3), 7)
+    whereabouts.setNeeded(rangeId(3), 6)
+    const lacking = far.checkpointOwn!('')
+    whereabouts.setApplied(rangeId(3), 6)
+    whereabouts.setNeeded(rangeId(3), 7)
+    expect(await lacking).toEqual([])
+  })
+
   test('a node without routes does not pass its part off as the whole', async () => {
     const { far, whereabouts } = await cluster([0])
     whereabouts.setRoutes([], 0)

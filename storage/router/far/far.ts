@@ -299,10 +299,13 @@ class FarEngine implements Engine, ScanHost {
     const isComing = (route: Route): boolean => !whereabouts.has(route) && whereabouts.has({ ...route, index: 0 })
     if (routes.some(isComing)) await new Promise<void>((resolve) => this.#clock.after(COMING_MS, resolve))
     const { losses } = whereabouts
-    const lacking = routes.filter((route) => !whereabouts.has(route))
+    // A restore would keep the versions above a route's limit, which were never committed.
+    const lacking = routes.filter((route) => route.upTo !== undefined || !whereabouts.has(route))
+    // Commits do not wait for a copy that lags: those since the call may be here in part.
+    const wasInStep = lacking.length === 0 && whereabouts.isAllHere(TABLES)
     await local.checkpoint(path)
-    const isPlain =
-      lacking.length === 0 && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
+    const isInStep = wasInStep && whereabouts.isAllHere(TABLES)
+    const isPlain = isInStep && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
     if (whereabouts.losses !== losses) return [TABLES]
     return isPlain ? undefined : lacking.map(({ from, to }) => ({ from, to }))
   }
