@@ -224,7 +224,8 @@ export class Link implements RangeLog, FarLog {
   // ── What the router asks beside batches ────────────────────────────────────────────────────────────────────────
 
   async peek(span: KeySpan, valueBytes?: number): Promise<readonly (readonly [Key, Buffer])[]> {
-    if (!this.#hasBegun || this.isClosed) await this.readBarrier()
+    // It may be closed during the wait, and nobody would end the question then.
+    while (!this.#hasBegun || this.isClosed) await this.readBarrier()
     const { index } = this.position
     const { engine, near, leader, send } = this.#options
     if ((near()?.applied ?? -1) >= index) return peekAt(engine, span, valueBytes)

@@ -1,5 +1,6 @@
 /** What a range's service promises to coordinators that race, and what the directory makes of splits and merges. */
 import { expect, onTestFinished, test } from 'vitest'
+import { Link, type LinkOptions } from '../../replication/ranges/link.ts'
 import { WriteBatch } from '../../storage/engine/batch.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { key, logIndex, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
@@ -18,6 +19,7 @@ import { type Directory, merge, readDirectory, split, unite, writeChange } from 
 import { place, writeReshaped } from '../../storage/router/reshaping.ts'
 import { openRouter } from '../../storage/router/router.ts'
 import { RangeService } from '../../storage/router/service.ts'
+import { Whereabouts } from '../../storage/router/whereabouts.ts'
 
 const keyOf = (row: number, table = 1) => int32Key(rowKeyPrefix(5, table), row)
 const ANCHOR = { commit: 'c-1', piece: 0, anchor: rangeId(2) }
@@ -278,4 +280,18 @@ test('while a range may keep a piece of a commit, others are split, but none is 
   const { router } = await coordinating(new Set([4]))
   expect(await router.split(keyOf(5))).toBe(true)
   await expect(router.merge({ from: keyOf(5), to: keyOf(6) })).rejects.toMatchObject({ reason: { kind: 'range-away' } })
+})
+
+test('a question to a range ends when its coordinator stops just as the range has answered', async () => {
+  const link = new Link({
+    range: rangeId(2),
+    whereabouts: new Whereabouts(),
+    nextStream: () => [1, 1],
+    leader: () => undefined,
+    near: () => ({ applied: 0, learn() {} }),
+  } as unknown as LinkOptions)
+  const peeked = link.peek(tableSpan(5, 1))
+  link.answered({ kind: 'done', stream: [1, 1], number: 1, position: { index: 2, term: 1 } }, nodeId(2))
+  await link.close()
+  await expect(peeked).rejects.toMatchObject({ reason: { kind: 'not-leader' } })
 })
