@@ -95,18 +95,23 @@ export class Front extends Duplex implements Pumped {
 
   /** Node has answered a request. Gives its head, where that and its body were all that the client has sent. */
   answered(request: IncomingMessage, response: ServerResponse): string | undefined {
+    const head = response.shouldKeepAlive ? this.headIfAlone(request) : undefined
+    this.#state = head === undefined ? 'always passed on' : 'between requests'
+    this.#beginning = ''
+    return head
+  }
+
+  /** undefined: the client may have sent more than this request. */
+  headIfAlone(request: IncomingMessage): string | undefined {
     const { method, url, rawHeaders, headers, complete } = request
     const fields = rawHeaders.map((text, i) => (i % 2 === 0 ? `${text}: ` : `${text}\r\n`)).join('')
     const head = `${method} ${url} HTTP/1.1\r\n${fields}\r\n`
     const isAll =
       this.#state === 'passed on' &&
       complete &&
-      response.shouldKeepAlive &&
       headers['transfer-encoding'] === undefined &&
       this.#beginning.startsWith(head) &&
       this.#bytes === head.length + Number(headers['content-length'] ?? 0)
-    this.#state = isAll ? 'between requests' : 'always passed on'
-    this.#beginning = ''
     return isAll ? head : undefined
   }
 

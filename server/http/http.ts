@@ -26,7 +26,7 @@ import { KEEP_ALIVE_MS, repeatOf } from './repeats.ts'
 import { type Call, JSON_HEADERS, type Route } from './route.ts'
 import { SAGA_ROUTES } from './sagas.ts'
 import { TABLE_ROUTES } from './tables.ts'
-import { noteOwed, refuseUnread } from './unread.ts'
+import { closeAfterUpgrade, noteOwed, refuseUnread } from './unread.ts'
 
 const BODY_BYTES_MAX = 16 * 2 ** 20
 /** For a whole request to arrive. */
@@ -46,6 +46,7 @@ export async function openHttp(house: House): Promise<Welcome> {
   const refuse = (thrown: unknown, _: FastifyRequest, reply: FastifyReply): void => {
     const error = ofFastify(thrown as FastifyError) ?? house.told(thrown)
     const status = statusOf(error)
+    closeAfterUpgrade(reply.raw)
     void reply.code(status).headers(headersOf(status)).type(JSON_HEADERS['content-type']).send(errorJson(error))
   }
   const app = fastify({
@@ -148,6 +149,7 @@ function add(app: FastifyInstance, route: Route, house: House): void {
       const { caller, claim, query, params, headers, body, raw, arrivedAt } = request as Admitted
       // A request that was sent ahead may build on those before it. Node gives it the socket when they are answered.
       if (reply.raw.socket === null) await once(reply.raw, 'socket')
+      closeAfterUpgrade(reply.raw)
       if (route.repeats !== undefined)
         learners.set(raw, (head, front) => {
           const repeat = repeatOf(head, request, claim, route, house)

@@ -5,6 +5,7 @@
 import { type ServerResponse, STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { errorJson, HttpError } from './errors.ts'
+import { Front } from './front.ts'
 import { JSON_HEADERS } from './route.ts'
 
 /** Of each socket, the last two: the very last may belong to the request that cannot be read to its end. */
@@ -13,6 +14,16 @@ const refused = new WeakSet<Duplex>()
 
 export function noteOwed(socket: Duplex, response: ServerResponse): void {
   responses.set(socket, [response, responses.get(socket)?.[0]])
+}
+
+/**
+ * Node's parser drops what arrives together with a request for another protocol, although none is granted. Where that may have happened,
+ * this answer is the last: the client then sends the rest again, and takes no later answer for that of a dropped request.
+ */
+export function closeAfterUpgrade(response: ServerResponse): void {
+  const { headers, complete, socket } = response.req
+  if (headers.upgrade === undefined || !complete) return
+  if (!(socket instanceof Front) || socket.headIfAlone(response.req) === undefined) response.shouldKeepAlive = false
 }
 
 export function refuseUnread(error: { readonly code?: string; readonly message: string }, socket: Duplex): void {

@@ -110,3 +110,13 @@ test('a client that leaves cancels its repeat', async () => {
   socket.destroy()
   await expect.poll(sleeping).toHaveLength(0)
 })
+
+test('a request for another protocol ends its connection only where more was sent behind it', async () => {
+  const upgrade = 'Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMAAABk\r\n'
+  for (const request of [get('a', upgrade), get('%', upgrade), post('{"sql":"select 1"}', upgrade)]) {
+    const { socket, ask } = client()
+    expect(await ask(request)).toContain('Connection: keep-alive')
+    expect(await ask(request + get('a'))).toContain('Connection: close')
+    await expect.poll(() => socket.readableEnded).toBe(true)
+  }
+})
