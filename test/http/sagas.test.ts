@@ -428,3 +428,20 @@ test('a target that switches protocols is not waited for', async () => {
     error: expect.stringContaining('answered 101'),
   })
 })
+
+test("a payload's limit counts its bytes, not its base64", async () => {
+  const headBytes = 5
+  const ofBytes = (bytes: number) => saga([step(urlOf(second), new Uint8Array(bytes - headBytes))])
+  expect((await ofBytes(2 ** 20)).json.state).toBe('committed')
+  expect((await ofBytes(2 ** 20 + 1)).json.error.message).toContain('more than 1 MB')
+})
+
+test.each(['\0', '\\\0'])("a target's refusal is noted up to a NUL, which no text can hold: %j", async (nul) => {
+  const server = createServer((_, response) =>
+    response.writeHead(400).end(`{"error":{"code":"22023","message":"before${nul}after"}}`),
+  ).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  onTestFinished(() => void server.close())
+  const { json } = await saga([step(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)])
+  expect(json).toMatchObject({ state: 'compensated', steps: [{ error: 'the target answered 400: before' }] })
+})
