@@ -60,6 +60,8 @@ export class Backups {
   readonly store: string
   /** By session. */
   readonly #open = new Map<number, string>()
+  /** Checkpoints that are being made, by session. Its statement may be canceled meanwhile, or the session end. */
+  readonly #beginnings = new Map<number, Promise<BackupContents>>()
   /** The settings as each session's backup found them; in memory, because the disk may be full. */
   readonly #settingsCopies = new Map<number, { readonly name: string; readonly contents: Buffer }>()
   /** Who reads changes, by session. */
@@ -79,8 +81,17 @@ export class Backups {
   }
 
   async begin(pid: number): Promise<BackupContents> {
+    const beginning = this.end(pid).then(() => this.#begin(pid))
+    this.#beginnings.set(pid, beginning)
+    try {
+      return await beginning
+    } finally {
+      if (this.#beginnings.get(pid) === beginning) this.#beginnings.delete(pid)
+    }
+  }
+
+  async #begin(pid: number): Promise<BackupContents> {
     if (this.#folder === undefined) throw sqlError('0A000', 'this store is in memory and has no files to back up')
-    await this.end(pid)
     const path = join(this.#folder, String(++this.#count))
     await mkdir(this.#folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
       // On a full disk the checkpoint makes it, with room from the reserve.
@@ -111,7 +122,7 @@ export class Backups {
       }
       return { files, after, upTo }
     } catch (error) {
-      await this.end(pid)
+      await this.#remove(pid)
       if (!(error instanceof KvError) || error.reason.kind !== 'engine' || error.reason.reason !== 'disk-full')
         throw error
       throw sqlError('53100', "could not begin the backup: No space left on the server's device", {
@@ -182,7 +193,7 @@ export class Backups {
   }
 
   isUsedBy(pid: number): boolean {
-    return this.#open.has(pid) || this.#readers.has(pid)
+    return this.#beginnings.has(pid) || this.#open.has(pid) || this.#readers.has(pid)
   }
 
   #leave(pid: number): void {
@@ -197,6 +208,13 @@ export class Backups {
   }
 
   async end(pid: number): Promise<void> {
+    const beginning = this.#beginnings.get(pid)
+    // Or its files would appear after their removal. Its failure goes to whoever began it.
+    if (beginning !== undefined) await Promise.allSettled([beginning])
+    await this.#remove(pid)
+  }
+
+  async #remove(pid: number): Promise<void> {
     const path = this.#open.get(pid)
     if (path === undefined) return
     this.#open.delete(pid)

@@ -178,3 +178,17 @@ test('who may not, and what is not there', async () => {
   await expect(client.query("select alopex_backup_read('../CURRENT', 0, 10)")).rejects.toMatchObject({ code: '22023' })
   await client.query('select alopex_backup_end()')
 })
+
+test('a session that is ended while its backup begins leaves no checkpoint', async () => {
+  for (let round = 0; round < 3; round++) {
+    const ended = (await connected(server)).on('error', () => {})
+    const { rows } = await ended.query<{ pid: number }>('insert into t values (0) returning pg_backend_pid() as pid')
+    await Promise.allSettled([
+      ended.query('select from alopex_backup_begin()'),
+      client.query(`select pg_sleep(${round / 1000}), pg_terminate_backend(${rows[0]!.pid})`),
+    ])
+  }
+  // Theirs are made before this one.
+  await client.query('select from alopex_backup_begin(); select alopex_backup_end()')
+  await expect.poll(() => readdirSync(join(server.folder, 'checkpoints.tmp'))).toEqual([])
+})
