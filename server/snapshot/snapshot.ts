@@ -6,6 +6,7 @@
 import { open } from 'node:fs/promises'
 import { crc32, deflateRawSync } from 'node:zlib'
 import { SUBSCRIPTIONS } from '../../sql/catalog/descriptors/subscription-schema.ts'
+import { SYNC_SCHEMA } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { nextRow, rowKey, rowValue } from '../../storage/engine/page.ts'
@@ -15,12 +16,13 @@ import { type Key, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { PREPARED, prefixSpan, VERSIONED_SPANS } from '../../storage/keys/map.ts'
 import { removalsOf } from '../../storage/kv/vacuum.ts'
 import { clockMark } from '../../storage/range/range.ts'
-import { Config } from '../library/config.ts'
+import type { Config } from '../library/config.ts'
 import { Database } from '../library/database.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { type Progress, QUIET } from '../transfer/progress.ts'
 import { tablesCalled } from '../transfer/table-names.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
+import { asSuperuser } from './superuser.ts'
 
 export interface SnapshotChoice {
   readonly database: string
@@ -56,12 +58,12 @@ async function forgetPrepared(folder: string): Promise<void> {
 }
 
 /** The copy is changed whatever its databases have set, and without firing their triggers. */
-const UNHINDERED = `set default_transaction_read_only = off; set statement_timeout = 0;
+const UNHINDERED = `set role none; set default_transaction_read_only = off; set statement_timeout = 0;
   set session_replication_role = replica`
 
 /** Other databases, templates too, and passwords. The session is in `home`, which cannot be dropped. */
-async function dropOthers(folder: string, home: string, database: string): Promise<void> {
-  const others = await Database.open(Config.default().path(folder).database(home).sessions(1).set(MOVED_TO, ''))
+async function dropOthers(config: Config, home: string, database: string): Promise<void> {
+  const others = await Database.open(config.database(home).set(MOVED_TO, ''))
   try {
     await others.execute(UNHINDERED)
     const all = await others.query<{ datname: string }>("select datname from pg_database where datname <> 'template0'")
@@ -74,6 +76,7 @@ async function dropOthers(folder: string, home: string, database: string): Promi
       await others.execute(`drop database ${identifier(datname)}`)
     }
     if (database !== home) {
+      await dropTemporary(others)
       await dropSchemas(others)
       await dropLargeObjects(others)
       await forgetConnections(others)
@@ -88,16 +91,48 @@ async function dropOthers(folder: string, home: string, database: string): Promi
 }
 
 async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
-  await inMaintenanceDatabase((home) => dropOthers(folder, home, database))
-  const chosen = await Database.open(Config.default().path(folder).database(database).sessions(1))
+  const config = await asSuperuser(folder, 'alopex')
+  await inMaintenanceDatabase((home) => dropOthers(config, home, database))
+  const chosen = await Database.open(config.database(database))
   try {
     await chosen.execute(UNHINDERED)
+    await dropTemporary(chosen)
     await forgetConnections(chosen)
     const kept = await dropTables(chosen, tables)
+    await forgetNotes(chosen)
     await forgetRemains(chosen)
     return kept
   } finally {
     await chosen.close()
+  }
+}
+
+/** Those of the sessions that were open when the store was copied. They go when another session makes its first one. */
+async function dropTemporary(database: Database): Promise<void> {
+  const left = await database.query("select from pg_class where relpersistence = 't' limit 1")
+  if (left.length > 0) await database.execute('create temporary table alopex_sweeping (); discard temp')
+}
+
+/** A saga's token is a password. Sync keeps earlier values, of deleted rows and dropped columns too. */
+const NOTES = [
+  ['alopex.saga_steps', 'token', 'null'],
+  [`${SYNC_SCHEMA}.outbox`, 'found', 'null'],
+  [`${SYNC_SCHEMA}.rows`, 'history', "''"],
+  [`${SYNC_SCHEMA}.rows`, 'shown', 'null'],
+] as const
+
+async function forgetNotes(database: Database): Promise<void> {
+  for (const [table, column, blank] of NOTES) {
+    const [found] = await database.query<{ owner: string }>(
+      `select relowner::regrole::text as owner from pg_attribute join pg_class c on c.oid = attrelid
+       where attrelid = to_regclass($1) and attname = $2`,
+      [table, column],
+    )
+    if (found === undefined) continue
+    // The table's owner may have given it triggers or checks, which must not run as a superuser.
+    await database.execute(`create function pg_temp.forget() returns void language sql security definer
+        as $$update ${table} set ${column} = ${blank} where ${column} is not null$$;
+      alter function pg_temp.forget() owner to ${found.owner}; select pg_temp.forget(); discard temp`)
   }
 }
 

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32, inflateRawSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
+import { createSnapshot } from '../../cluster-cli/snapshot/snapshot.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
 import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTIONS } from '../../sql/catalog/descriptors/subscription-schema.ts'
@@ -175,13 +176,15 @@ test('rows are counted and near vectors found by small parts of the file', async
   await reader.close()
 }, 120_000)
 
-test('sync, an extension, an unfinished index and a locked role are in the way of nothing', async () => {
+test('sync, an extension, an unfinished index and locked roles are in the way of nothing', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]
   const db = await Database.open(Config.default().path(data))
   await db.execute(`create table t (id int primary key, n int, gone int) with (alopex.sync = on);
     insert into t values (1, 0), (2, 0); alter table t drop gone; alter role postgres nologin;
+    create role admin superuser login; alter role alopex nologin; create role owner; alter database alopex set role owner;
+    grant select on t to owner;
     create extension hstore; create table u (); alter extension hstore add table u`)
   await expect(db.execute('create unique index concurrently on t (n)')).rejects.toMatchObject({ code: '23505' })
   await db.close()
@@ -243,3 +246,27 @@ test.each([
   await reader.close()
   expect((await storedIn(source)).filter((text) => text.includes('xyzzy'))).toEqual([])
 })
+
+test("open sessions' temporary tables, sagas' tokens and sync's old values stay behind", async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [from, out] = [join(folder, 'data'), join(folder, 'snapshot')]
+  const open = (name: string) => Database.open(Config.default().path(from).database(name))
+  const [db, other] = [await open('alopex'), await open('postgres')]
+  await db.execute(`select alopex_enable('sagas');
+    insert into alopex.sagas (id, steps_hash, state, completed_at_ms) values ('a', '', 'failed', 1);
+    insert into alopex.saga_steps (saga_id, step_id, target_agent_url, token, flags) values ('a', 0, '', 'xyzzy-token', 0);
+    create table t (id int primary key, name text, gone text) with (alopex.sync = on);
+    insert into t values (1, 'shown', 'xyzzy-column');
+    insert into alopex_sync.rows values ('t', '["2"]', 1, 1, null, 'xyzzy-history', 'xyzzy-shown')`)
+  await db.execute('alter table t drop gone')
+  const sessions = [await db.pool.connect(), await other.pool.connect()]
+  for (const session of sessions) await session.query("create temp table mine as select 'xyzzy-temporary'")
+  await createSnapshot({ from, out, database: 'alopex', tables: [] })
+  for (const session of sessions) session.release()
+  await other.close()
+  await db.close()
+  const bytes = readFileSync(out)
+  const stored = await storedIn({ size: bytes.length, read: async (start, end) => bytes.subarray(start, end) })
+  expect(stored.join().match(/xyzzy-[a-z]+/g)).toBeNull()
+}, 60_000)
