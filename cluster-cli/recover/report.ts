@@ -3,9 +3,10 @@
  * of such a table are built anew from its rows.
  */
 
-import { Config } from '../../server/library/config.ts'
+import type { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { asSuperuser } from '../../server/snapshot/superuser.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
@@ -15,12 +16,15 @@ import { showTime } from '../backup/moment.ts'
 import { explained, printTable } from '../printing.ts'
 import type { Recovered } from './assemble.ts'
 
-const UNHINDERED = 'set default_transaction_read_only = off; set statement_timeout = 0'
+const UNHINDERED = 'set role none; set default_transaction_read_only = off; set statement_timeout = 0'
 const TABLES = `select c.relfilenode as storage, pg_catalog.format('%I.%I', n.nspname, c.relname) as name, c.relhasindex as "isIndexed"
   from pg_class c join pg_namespace n on n.oid = c.relnamespace
   where c.relkind in ('r', 'm') and c.oid >= 16384 and c.relpersistence <> 't' order by 2`
 const INDEXES =
   'select indexrelid as oid, indexrelid::regclass::text as name from pg_index where indrelid = $1::text::regclass order by 1'
+const PREPARED_LOCKS = `select from pg_locks where pid is null and relation = $1::text::regclass
+  and database = (select oid from pg_database where datname = current_database())
+  and mode not in ('AccessShareLock', 'RowShareLock', 'ShareLock')`
 
 interface Table {
   readonly storage: number
@@ -34,13 +38,14 @@ export async function mendAndReport(store: string, ranges: readonly Recovered[])
     return `all ${ranges.length} ranges are complete: no commit that was answered is missing`
   const names = new Map(ranges.map((range): [Recovered, string[]] => [range, []]))
   const troubles: string[] = []
+  const config = await asSuperuser(store, 'postgres')
   const databases = await inMaintenanceDatabase((name) =>
-    within(store, name, (database) =>
+    within(config, name, (database) =>
       database.query<{ oid: number; datname: string }>('select oid, datname from pg_database where datallowconn'),
     ),
   )
   for (const { oid, datname } of databases)
-    await within(store, datname, async (database) => {
+    await within(config, datname, async (database) => {
       await database.execute(UNHINDERED)
       for (const { storage, name, isIndexed } of await database.query<Table>(TABLES)) {
         const { from, to } = tableSpan(oid, storage)
@@ -55,6 +60,11 @@ export async function mendAndReport(store: string, ranges: readonly Recovered[])
 
 /** One that fails, as where two rows now have one unique value, is out of step with the rows: no query may read it. Gives those. */
 async function rebuildIndexes(database: Database, databaseName: string, table: string): Promise<readonly string[]> {
+  // Nobody could end it while this waits, and only its coordinator knows how.
+  if ((await database.query(PREPARED_LOCKS, [table])).length > 0)
+    return [
+      `the indexes of ${databaseName}.${table} may give WRONG answers: a prepared transaction holds the table. End it (pg_prepared_xacts), then run REINDEX TABLE ${table}`,
+    ]
   const troubles: string[] = []
   for (const { oid, name } of await database.query<{ oid: number; name: string }>(INDEXES, [table]))
     await database.execute(`reindex index ${name}`).catch(async (error: unknown) => {
@@ -66,9 +76,8 @@ async function rebuildIndexes(database: Database, databaseName: string, table: s
   return troubles
 }
 
-async function within<T>(store: string, name: string, work: (database: Database) => Promise<T>): Promise<T> {
-  const config = Config.default().path(store).database(name).user('postgres').sessions(1)
-  const database = await Database.open(config.set(MOVED_TO, ''))
+async function within<T>(config: Config, name: string, work: (database: Database) => Promise<T>): Promise<T> {
+  const database = await Database.open(config.database(name).set(MOVED_TO, ''))
   return await work(database).finally(() => database.close())
 }
 

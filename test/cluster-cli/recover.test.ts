@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest'
 import { LocalCluster } from '../../cluster-cli/distributed/local-cluster.ts'
 import { hasGap, partsOf } from '../../cluster-cli/recover/choice.ts'
 import { mendAndReport } from '../../cluster-cli/recover/report.ts'
-import { Database } from '../../server/library/alopex.ts'
+import { Config, Database } from '../../server/library/alopex.ts'
 import { key } from '../../storage/keys/brand.ts'
 import { TABLES } from '../../storage/keys/map.ts'
 import { freePort } from '../support/server.ts'
@@ -44,6 +44,15 @@ test("a new cluster's folder may be a mount point with lost+found", async () => 
   expect(readdirSync(volume)).toEqual(['lost+found'])
 })
 
+const PATCHED = {
+  entry: { id: 2, ...TABLES } as never,
+  from: ['a'],
+  hasGap: true,
+  isComplete: false,
+  isPatched: true,
+  newest: 0,
+}
+
 test('no query reads a stale index, although a unique one cannot be built anew', async () => {
   const store = mkdtempSync(join(tmpdir(), 'alopex-recover-'))
   onTestFinished(() => rmSync(store, { recursive: true }))
@@ -53,15 +62,7 @@ test('no query reads a stale index, although a unique one cannot be built anew',
   await before.execute(`${meaning('n')}; create table "U" (id int primary key, a int, b int);
     insert into "U" values (1, 1, 1), (2, 2, 2); create unique index on_a on "U" (f(a)); create index on "U" (f(b)); ${meaning('0')}`)
   await before.close()
-  const range = {
-    entry: { id: 2, ...TABLES } as never,
-    from: ['a'],
-    hasGap: true,
-    isComplete: false,
-    isPatched: true,
-    newest: 0,
-  }
-  expect(await mendAndReport(store, [range])).toMatch(/PARTLY GONE.*index on_a .* INVALID/s)
+  expect(await mendAndReport(store, [PATCHED])).toMatch(/PARTLY GONE.*index on_a .* INVALID/s)
 
   const db = await Database.open(store)
   onTestFinished(() => db.close())
@@ -77,4 +78,20 @@ test('no query reads a stale index, although a unique one cannot be built anew',
     })
   await db.execute('delete from "U" where id = 2; reindex index on_a')
   expect(await invalid()).toEqual([])
+})
+
+test.each([
+  ['alter role postgres nologin', /alopex\.public\.t/],
+  [
+    "begin; insert into t values (1); set enable_seqscan = off; select from u where n = 1 for update; prepare transaction 'p'",
+    /prepared transaction.*REINDEX TABLE public\.t$/,
+  ],
+])('a recovery comes to its end after: %s', { timeout: 60_000 }, async (statement, said) => {
+  const store = mkdtempSync(join(tmpdir(), 'alopex-recover-'))
+  onTestFinished(() => rmSync(store, { recursive: true }))
+  const before = await Database.open(Config.default().path(store).set('max_prepared_transactions', 1))
+  await before.execute('create table t (n int unique); create table u (n int unique)')
+  await before.execute(statement)
+  await before.close()
+  expect(await mendAndReport(store, [PATCHED])).toMatch(said)
 })
