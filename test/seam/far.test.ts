@@ -255,9 +255,11 @@ describe('rows on other nodes', () => {
   test('a checkpoint does not stand for a range that may have versions of a commit that was called off', async () => {
     const { far, holders, whereabouts } = await cluster([0, 1, 2])
     holders[0]!.engine.checkpoint = async () => {}
-    expect(await far.checkpointOwn!('')).toBeUndefined()
     whereabouts.setNeeded(rangeId(3), 5, AT)
-    expect(await far.checkpointOwn!('')).toEqual([{ from: rowKey(100), to: rowKey(200) }])
+    // A whole store keeps the debt that removes them.
+    expect(await far.checkpointOwn!('')).toBeUndefined()
+    await holders[0]!.drop(2)
+    expect(await far.checkpointOwn!('')).toEqual(RANGES.slice(1).map(({ from, to }) => ({ from, to })))
   })
 
   test('nor for later commits, while a copy lags behind those', async () => {

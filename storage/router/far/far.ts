@@ -299,12 +299,13 @@ class FarEngine implements Engine, ScanHost {
     const isComing = (route: Route): boolean => !whereabouts.has(route) && whereabouts.has({ ...route, index: 0 })
     if (routes.some(isComing)) await new Promise<void>((resolve) => this.#clock.after(COMING_MS, resolve))
     const { losses } = whereabouts
-    // A restore would keep the versions above a route's limit, which were never committed.
+    // Versions above a route's limit were never committed, and only a whole store keeps the debt that removes them.
     const lacking = routes.filter((route) => route.upTo !== undefined || !whereabouts.has(route))
     // Commits do not wait for a copy that lags: those since the call may be here in part.
-    const wasInStep = lacking.length === 0 && whereabouts.isAllHere(TABLES)
+    const hasAll = (): boolean => whereabouts.routesIn(TABLES).every((route) => whereabouts.has(route))
+    const wasInStep = routes.every((route) => whereabouts.has(route)) && hasAll()
     await local.checkpoint(path)
-    const isInStep = wasInStep && whereabouts.isAllHere(TABLES)
+    const isInStep = wasInStep && hasAll()
     const isPlain = isInStep && readDirectory(local).ranges.every(({ placement }) => placement === undefined)
     if (whereabouts.losses !== losses) return [TABLES]
     return isPlain ? undefined : lacking.map(({ from, to }) => ({ from, to }))
