@@ -123,12 +123,14 @@ const NOTES = [
 
 async function forgetNotes(database: Database): Promise<void> {
   for (const [table, column, blank] of NOTES) {
-    const [found] = await database.query<{ owner: string }>(
-      `select relowner::regrole::text as owner from pg_attribute join pg_class c on c.oid = attrelid
-       where attrelid = to_regclass($1) and attname = $2`,
+    const [found] = await database.query<{ owner: string; schema: string }>(
+      `select relowner::regrole::text as owner, relnamespace::regnamespace::text as schema
+       from pg_attribute join pg_class c on c.oid = attrelid where attrelid = to_regclass($1) and attname = $2`,
       [table, column],
     )
     if (found === undefined) continue
+    await database.execute(`grant usage on schema ${found.schema} to ${found.owner};
+      grant select, update on ${table} to ${found.owner}`)
     // The table's owner may have given it triggers or checks, which must not run as a superuser.
     await database.execute(`create function pg_temp.forget() returns void language sql security definer
         as $$update ${table} set ${column} = ${blank} where ${column} is not null$$;

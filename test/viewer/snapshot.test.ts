@@ -259,7 +259,7 @@ test("open sessions' temporary tables, sagas' tokens and sync's old values stay 
     create table t (id int primary key, name text, gone text) with (alopex.sync = on);
     insert into t values (1, 'shown', 'xyzzy-column');
     insert into alopex_sync.rows values ('t', '["2"]', 1, 1, null, 'xyzzy-history', 'xyzzy-shown')`)
-  await db.execute('alter table t drop gone')
+  await db.execute('alter table t drop gone; create role app; alter table alopex_sync.rows owner to app')
   const sessions = [await db.pool.connect(), await other.pool.connect()]
   for (const session of sessions) await session.query("create temp table mine as select 'xyzzy-temporary'")
   await createSnapshot({ from, out, database: 'alopex', tables: [] })
