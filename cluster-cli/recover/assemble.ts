@@ -9,12 +9,24 @@ import { copyFile, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { putWhole } from '../../server/cluster/store/whole.ts'
 import { systemFileOf } from '../../server/config/config.ts'
+import { FIRST_USER_OID } from '../../sql/catalog/builtin/bootstrap.ts'
+import { NEXT_OID, NEXT_STORAGE } from '../../sql/catalog/store/store.ts'
 import { forEachOperation, splitStored } from '../../storage/engine/batch.ts'
 import type { Batch, Engine } from '../../storage/engine/engine.ts'
 import { nextRow, rowTimestamp } from '../../storage/engine/page.ts'
 import { syncPath } from '../../storage/engine/sync-path.ts'
+import type { Key } from '../../storage/keys/brand.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
-import { GARBAGE_MARK, type KeySpan, rangeSpan, TABLES, VERSIONED_SPANS } from '../../storage/keys/map.ts'
+import {
+  GARBAGE_MARK,
+  type KeySpan,
+  rangeSpan,
+  readVarint,
+  TABLES,
+  tableSpan,
+  VERSIONED_SPANS,
+} from '../../storage/keys/map.ts'
+import { firstKey } from '../../storage/kv/changes.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
 import { clockKeyOf } from '../../storage/range/range.ts'
 import { type RangeEntry, readDirectory, SYSTEM_RANGE } from '../../storage/router/directory.ts'
@@ -39,8 +51,10 @@ export interface Recovered {
 }
 
 const PAGE_ROWS = 4096
-/** Rows may bear transaction numbers above the mark of an old system range. So many are passed over. */
+/** Rows may bear transaction numbers and hidden row numbers above the marks of an old system range. So many are passed over. */
 const LOST_NUMBERS = 2 ** 24
+/** Likewise oids, such as those of an enum's labels. */
+const LOST_OIDS = 2 ** 16
 
 /** `finish`: what else is done in the store before it is moved into `target`, an empty folder. */
 export async function assemble(
@@ -108,13 +122,32 @@ async function fill(base: Survivor, survivors: readonly Survivor[]): Promise<rea
   // The system range may be older than the rows of another.
   const clock = engine.getRaw('state', clockKeyOf(SYSTEM_RANGE)) ?? Buffer.alloc(16)
   clock.writeDoubleLE(Math.max(clock.readDoubleLE(), ...ranges.map(({ newest }) => newest)))
-  if (ranges.some(({ entry, isComplete }) => entry.id === SYSTEM_RANGE && !isComplete))
-    clock.writeDoubleLE(clock.readDoubleLE(8) + LOST_NUMBERS, 8)
+  const mayBeOld = ranges.some(({ entry, isComplete }) => entry.id === SYSTEM_RANGE && !isComplete)
+  if (mayBeOld) for (const offset of [0, 8]) clock.writeDoubleLE(clock.readDoubleLE(offset) + LOST_NUMBERS, offset)
   batch.putRaw('state', clockKeyOf(SYSTEM_RANGE), clock)
   await engine.write(batch, 'synced')
   await finishCommits(engine, systemClock)
+  await advanceCounters(engine, mayBeOld ? LOST_OIDS : 0)
   await engine.flush()
   return ranges
+}
+
+/** Rows may be of tables and databases that the catalog has never heard of: a new one with the same number would inherit them. */
+async function advanceCounters(engine: Engine, lostOids: number): Promise<void> {
+  const stored = (key: Key, first: number): number => Number(engine.getRaw('state', key)?.toString() ?? first)
+  let nextOid = stored(NEXT_OID, FIRST_USER_OID)
+  let nextStorage = stored(NEXT_STORAGE, 1)
+  for (let key = firstKey(engine, TABLES, NEWEST); key !== undefined; ) {
+    const [database, end] = readVarint(key, TABLES.from.length)!
+    const [storage] = readVarint(key, end)!
+    nextOid = Math.max(nextOid, database + 1)
+    nextStorage = Math.max(nextStorage, storage + 1)
+    key = firstKey(engine, { from: tableSpan(database, storage).to, to: TABLES.to }, NEWEST)
+  }
+  const batch = engine.createBatch()
+  batch.putRaw('state', NEXT_OID, Buffer.from(`${nextOid + lostOids}`))
+  batch.putRaw('state', NEXT_STORAGE, Buffer.from(`${nextStorage}`))
+  await engine.write(batch, 'synced')
 }
 
 /** Its rows, and what it knows of commits that were under way. */

@@ -341,7 +341,7 @@ function* changedSpans(engine: Engine, after: Timestamp, at: Timestamp): Generat
     }
 }
 
-function firstKey(engine: Engine, span: KeySpan, at: Timestamp): Key | undefined {
+export function firstKey(engine: Engine, span: KeySpan, at: Timestamp): Key | undefined {
   const scanner = engine.scan({ ...span, at, versions: true })
   const page = scanner.next(1)
   const first = page === undefined ? undefined : rowKey(page.buffer, 0)

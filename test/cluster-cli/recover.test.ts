@@ -5,11 +5,14 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { LocalCluster } from '../../cluster-cli/distributed/local-cluster.ts'
+import { assemble } from '../../cluster-cli/recover/assemble.ts'
 import { hasGap, partsOf } from '../../cluster-cli/recover/choice.ts'
 import { mendAndReport } from '../../cluster-cli/recover/report.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
-import { key } from '../../storage/keys/brand.ts'
-import { TABLES } from '../../storage/keys/map.ts'
+import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
+import { key, timestamp } from '../../storage/keys/brand.ts'
+import { rowKeyPrefix, systemKey, TABLES } from '../../storage/keys/map.ts'
+import { ask, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
 
 test('a merged range is put together from its former parts, the newest last', () => {
@@ -42,6 +45,30 @@ test("a new cluster's folder may be a mount point with lost+found", async () => 
   const fill = () => Promise.reject(new Error('it came to be filled'))
   await expect(LocalCluster.init(volume, 1, await freePort(), await freePort(), fill)).rejects.toThrow('to be filled')
   expect(readdirSync(volume)).toEqual(['lost+found'])
+})
+
+test('new tables and databases get no rows that an old system range has not counted', {
+  timeout: LIMIT_MS,
+}, async () => {
+  const node = await nodeStarter()('only', '--mode', 'cluster')
+  await ask(node, 'create database lost')
+  await ask(node, 'create table lost as select 1 as n')
+  await node.stop()
+  const engine = openRocksEngine({ path: node.folder })
+  const batch = engine.createBatch()
+  for (const name of ['catalog/next-oid', 'catalog/next-storage']) batch.deleteRaw('state', systemKey(name))
+  batch.put(rowKeyPrefix(500_000, 0), timestamp(1), Buffer.from('x'))
+  await engine.write(batch, 'synced')
+  await engine.close()
+  const store = mkdtempSync(`${node.folder}-`)
+  await assemble([node.folder], store, async () => {})
+
+  const db = await Database.open(Config.default().path(store).database('postgres'))
+  onTestFinished(() => db.close())
+  await db.execute('create table fresh (n int)')
+  expect(await db.query('table fresh')).toEqual([])
+  await db.execute('create database fresh')
+  expect(await db.query('select datname from pg_database where oid > 500000')).toEqual([{ datname: 'fresh' }])
 })
 
 const PATCHED = {

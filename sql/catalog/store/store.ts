@@ -55,6 +55,9 @@ export interface CatalogStoreOptions {
 
 /** How many ids one write reserves: after a crash the rest of the block is never used. */
 const BLOCK = 64
+/** The first id that is not reserved, as decimal text. */
+export const NEXT_OID = systemKey('catalog/next-oid')
+export const NEXT_STORAGE = systemKey('catalog/next-storage')
 
 export async function openCatalogStore(kv: Kv, options: CatalogStoreOptions = {}): Promise<CatalogStore> {
   const store = new LiveCatalogs(kv)
@@ -87,9 +90,9 @@ class LiveCatalogs implements CatalogStore {
 
   constructor(kv: Kv) {
     this.#kv = kv
-    const oids = counter(kv, 'catalog/next-oid', FIRST_USER_OID)
+    const oids = counter(kv, NEXT_OID, FIRST_USER_OID)
     this.nextOid = () => oid(oids())
-    this.nextStorageId = counter(kv, 'catalog/next-storage', 1)
+    this.nextStorageId = counter(kv, NEXT_STORAGE, 1)
   }
 
   get version(): number {
@@ -254,8 +257,7 @@ const exists = (database: Oid, shared: Objects): boolean =>
   database === NO_DATABASE || shared.get('database', database) !== undefined
 
 /** Ever new numbers: a block is reserved in the store before its first number is given out. */
-function counter(kv: Kv, name: string, first: number): () => number {
-  const key = systemKey(name)
+function counter(kv: Kv, key: Key, first: number): () => number {
   let next: number | undefined
   let end = 0
   return () => {
