@@ -95,6 +95,10 @@ export class LocalCuts implements Cuts {
     return router.directory.ranges.map((range) => ({ ...range, ...router.trafficOf(range.id) }))
   }
 
+  isAway(span: KeySpan): boolean {
+    return this.#router?.isAway(span) ?? false
+  }
+
   async split(key: Key, cut?: Cut): Promise<boolean> {
     this.#splitting++
     try {

@@ -119,7 +119,7 @@ export class LocalKv implements Kv {
     const others = (): number => Math.min(this.oldestElsewhere(), this.otherThreads?.oldest() ?? unlimited())
     const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), others()) as Timestamp)
     this.vacuum = new Vacuum(engine, range, clock, oldest, backgroundFailed)
-    this.vacuum.isStillWritten = (span) => [...this.#active].some((txn) => txn.hasWrittenIn(span))
+    this.vacuum.hasToWait = (span) => cuts.isAway(span) || [...this.#active].some((txn) => txn.hasWrittenIn(span))
     if (options.readOnly === true) this.vacuum.close()
   }
 

@@ -25,7 +25,7 @@ import {
 } from '../keys/map.ts'
 import { GarbageQueue, Sweep } from '../mvcc/garbage.ts'
 import type { WriteBuffer } from '../mvcc/write-buffer.ts'
-import { isOutOfReach } from '../range/errors.ts'
+import { isAway, isOutOfReach } from '../range/errors.ts'
 import type { Range } from '../range/range.ts'
 
 /** Keys of the queue a slice (about 3 µs each), pages of a sweep (256 versions each). */
@@ -93,8 +93,11 @@ export class Vacuum {
   #cancel: (() => void) | undefined
   #isClosed = false
   cleanings = 0
-  /** An open transaction may have entries for an index that was dropped concurrently: they would stay for ever. */
-  isStillWritten: (span: KeySpan) => boolean = () => false
+  /**
+   * Whether a dropped span cannot go yet. An open transaction may have entries for an index that was dropped concurrently: they would
+   * stay for ever. A range without a leader would have the whole batch refused.
+   */
+  hasToWait: (span: KeySpan) => boolean = () => false
 
   /** `failed` hears of an error that background work met. */
   constructor(engine: Engine, range: Range, clock: Clock, watermark: () => Timestamp, failed: (error: Error) => void) {
@@ -239,7 +242,7 @@ export class Vacuum {
     const removed: Removal[] = []
     for (let i = 0; i < this.#removals.length; ) {
       const removal = this.#removals[i]!
-      if (removal.at > watermark || this.isStillWritten(removal.span) || this.#hasToDiscard(removal)) {
+      if (removal.at > watermark || this.hasToWait(removal.span) || this.#hasToDiscard(removal)) {
         i++
         continue
       }
@@ -374,7 +377,9 @@ export class Vacuum {
         if (removed.length > 0) this.#mark(batch, this.#watermark())
       }).catch((error) => {
         this.#removals.push(...removed)
-        throw error
+        this.#schedule(REFUSED_MS)
+        // They go in the background when their range is back. What is to be swept may lie in others.
+        if (!isAway(error)) throw error
       })
       if (this.#discarding === undefined || this.#isClosed) return
       await this.#discarding

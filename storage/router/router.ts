@@ -185,6 +185,12 @@ export class Router implements RangeLog {
     return awaited() === undefined ? undefined : this.#absences.until(awaited, this.#waitMs)
   }
 
+  /** Some of it lies in a range that is known to have no leader. */
+  isAway(span: KeySpan): boolean {
+    const { ranges } = this.#absences
+    return ranges.size > 0 && rangesIn(this.#directory, span).some(({ id }) => ranges.has(id))
+  }
+
   /** A range that they write, and that is away. */
   #awayFor(batches: readonly WriteBatch[]): RangeId | undefined {
     const { ranges } = this.#absences

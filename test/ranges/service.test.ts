@@ -217,8 +217,8 @@ test.each([1000, 1001])('no deleted row shows while garbage goes in pieces (keys
   expect(shown).toBe(0)
 })
 
-/** A coordinator of ranges 2, 3 and 4; the last two begin at rows 10 and 20. Those in `leaderless` refuse everything. */
-async function coordinating(leaderless: ReadonlySet<number>) {
+/** Ranges 2, 3 and 4; the last two begin at rows 10 and 20. Those in `leaderless` refuse everything. */
+async function cutStore(leaderless: ReadonlySet<number>) {
   const engine = openMemoryEngine()
   const whole = readDirectory(engine)
   const batch = engine.createBatch()
@@ -243,6 +243,11 @@ async function coordinating(leaderless: ReadonlySet<number>) {
       },
     } satisfies Partial<RangeLog>)
   }
+  return { engine, openLog, hidden }
+}
+
+async function coordinating(leaderless: ReadonlySet<number>) {
+  const { engine, openLog, hidden } = await cutStore(leaderless)
   const machine = openMachine(engine, 'range/1', () => {})
   const router = await openRouter(await openLog(rangeId(1), machine), {
     engine,
@@ -266,6 +271,35 @@ test("a dropped table's cuts stay until their ranges have leaders", async () => 
   leaderless.clear()
   await expect.poll(purge).toBeUndefined()
   expect(router.directory.ranges).toHaveLength(3)
+})
+
+test('garbage goes from other ranges while a dropped table lies in one without a leader', async () => {
+  const leaderless = new Set<number>()
+  const { engine, openLog } = await cutStore(leaderless)
+  const kv = await openKv(engine, { clock: systemClock, openLog })
+  onTestFinished(() => kv.close())
+  const spanOf = (row: number) => ({ from: keyOf(row), to: keyOf(row + 1) })
+  const commit = async (written: readonly number[], dropped: readonly number[]) => {
+    const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 1, lockTimeoutMs: () => 0 })
+    txn.beginStatement()
+    for (const row of written) {
+      await txn.lock(keyOf(row), 'update', 'nowait')
+      expect(txn.isChanged(keyOf(row))).toBe(false)
+      txn.put(keyOf(row), Buffer.from('x'))
+    }
+    for (const row of dropped) kv.scheduleRemoval(txn, spanOf(row))
+    await txn.commit()
+  }
+  await commit([1, 2, 25], [])
+  const first = kv.now()
+  const left = () => [1, 2, 25].filter((row) => engine.get(keyOf(row), first) !== undefined)
+  leaderless.add(4)
+  await commit([], [2, 25])
+  await kv.collectGarbage(spanOf(1))
+  await commit([1], [])
+  await expect.poll(left, { timeout: 10_000 }).toEqual([25])
+  leaderless.clear()
+  await expect.poll(left, { timeout: 10_000 }).toEqual([])
 })
 
 test('a range that a new coordinator has missed is served when it is back, though another has gone since', async () => {
