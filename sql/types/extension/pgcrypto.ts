@@ -11,7 +11,7 @@ import {
   randomBytes,
   randomUUID,
 } from 'node:crypto'
-import { lookUp } from '../deadline.ts'
+import { lookUp, withInterludes } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type FunctionBody, type FunctionTable, scalar, set } from '../function.ts'
 import { OID } from '../oids.ts'
@@ -149,7 +149,8 @@ export const PGCRYPTO_FUNCTIONS: FunctionTable = {
     (call) => (password: string, setting: string) =>
       crypt(password, setting, () => {
         call.context.checkInterrupts()
-        lookUp()
+        // Other logins' hashes would run whole inside this one, and starve it.
+        withInterludes(lookUp, false)
       }),
   ),
   pg_gen_salt: scalar((type: string) => genSalt(type, 0)),
