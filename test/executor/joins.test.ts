@@ -1,9 +1,11 @@
 /** Every join, by every method, in memory and from files, against two loops. */
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { compilePlan } from '../../sql/executor/executor.ts'
+import { BATCH_ROWS } from '../../sql/executor/operator.ts'
 import type { PlanJoin } from '../../sql/plan/plan.ts'
 import type { Row } from '../../sql/types/value.ts'
-import { column, constant, node, OID, op, outer, run, sortKey, values } from './fixture.ts'
+import { column, constant, env, execution, node, OID, op, outer, run, sortKey, values } from './fixture.ts'
 
 const { int4, text } = OID
 const types = [int4, text]
@@ -211,4 +213,14 @@ it('NOT IN: no row at all when an inner key is NULL, NULL outer keys only when t
       [null, 'y'],
     ]),
   ).toEqual([])
+})
+
+it('a merge join gives the unmatched rows of one key in batches of the usual size', () => {
+  const rows = Array.from({ length: 4 * BATCH_ROWS }, (_, at) => [at % 2, 'a'])
+  const sides = { outer: inOrder(rows.slice(0, 2)), inner: inOrder(rows), outerKeys: keys(1), innerKeys: keys(1) }
+  const on = op(column(0), '=', constant(3))
+  const plan = node({ kind: 'merge-join', join: 'right', ...sides, on, nullAware: false }, outputTypes('right'))
+  const batches = [...compilePlan(plan, env('once')).run(execution())].filter((step) => Array.isArray(step))
+  expect(batches.flat()).toHaveLength(rows.length)
+  expect(Math.max(...batches.map(({ length }) => length))).toBeLessThanOrEqual(BATCH_ROWS)
 })

@@ -9,6 +9,7 @@ import type { CompileEnv } from '../env.ts'
 import { compileJoinPredicate } from '../expression/compile.ts'
 import { isFull } from '../memory/memory.ts'
 import {
+  BATCH_ROWS,
   grownBatch,
   type MutableRow,
   type Operator,
@@ -114,10 +115,18 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
       let members = 0
       let groupKey: Key | undefined
       const found: boolean[] = []
-      const leaveGroup = () => {
-        if (keepsInner) for (let i = 0; i < members; i++) if (!found[i]) out.push(joined(outerNulls, group[i]!))
-        members = 0
+      let passed = 0
+      /** False: the batch is full, and it has to be called again. */
+      const leaveGroup = (): boolean => {
+        while (keepsInner && passed < members) {
+          const at = passed++
+          if (found[at]) continue
+          out.push(joined(outerNulls, group[at]!))
+          if (isFull(out, BATCH_ROWS)) return false
+        }
+        members = passed = 0
         groupKey = undefined
+        return true
       }
       try {
         yield* outer.next()
@@ -126,7 +135,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
           const { row, key } = outer
           const isNull = single ? key === null : (key as Row).includes(null)
           if (!isNull && (groupKey === undefined || order(groupKey, key) !== 0)) {
-            leaveGroup()
+            while (!leaveGroup()) yield out.splice(0)
             // Inner rows before this key have no partner.
             while (inner.row !== undefined && order(inner.key, key) < 0) {
               if (keepsInner) out.push(joined(outerNulls, inner.row))
@@ -168,7 +177,7 @@ export function compileMergeJoin(plan: MergeJoin, env: CompileEnv): Operator {
           }
           if (!outer.advance()) yield* outer.next()
         }
-        leaveGroup()
+        while (!leaveGroup()) yield out.splice(0)
         while (keepsInner && inner.row !== undefined) {
           out.push(joined(outerNulls, inner.row))
           if (isFull(out, full)) {
