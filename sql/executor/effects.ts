@@ -24,7 +24,16 @@ const mustKeepStep = (env: CompileEnv): Test =>
 
 /** Whether each row is handed on before the expression is evaluated for the next. */
 export const goesRowByRow = (e: Expression, env: CompileEnv): boolean =>
-  acts(e, env.catalog, mustKeepStep(env)) || (env.isObserved === true && usesState(e, env.catalog))
+  acts(e, env.catalog, mustKeepStep(env)) ||
+  (env.isObserved === true && usesState(e, env.catalog)) ||
+  (env.isDrained === false && some(e, (node) => node.kind === 'subplan' && readsActingCte(node.plan, env)))
+
+/** Whether reading a WITH query may call a user's volatile function. */
+export const actsWhenRead = (plan: Plan, env: ExpressionEnv): boolean =>
+  planActs(plan, env.catalog, isRoutine) || readsActingCte(plan, env)
+
+const readsActingCte = (plan: Plan, { actingCtes = [] }: ExpressionEnv): boolean =>
+  actingCtes.some((slot) => surroundingsOf(plan).ctes.includes(slot))
 
 /** The same for a plan that runs again for each row. */
 export const runsRowByRow = (plan: Plan, env: CompileEnv): boolean => planActs(plan, env.catalog, mustKeepStep(env))

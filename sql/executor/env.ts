@@ -30,6 +30,8 @@ export interface CompileEnv {
   readonly isRescanned?: boolean
   /** The slots of the recursive WITH queries around it (`mayBeEndless`). */
   readonly endlessCtes?: readonly number[]
+  /** The slots of the WITH queries around it that call users' volatile functions when they are read (`actsWhenRead`). */
+  readonly actingCtes?: readonly number[]
   /** A LIMIT above takes so many rows: whoever gathers a batch hands it on when that number is reached, in case it is enough. */
   readonly firstRows?: number | undefined
   /** All rows of this plan are taken in before anything is done with one: nobody can tell whether they come in batches. */
@@ -50,4 +52,4 @@ export interface CompiledPair<T> {
   bind(x: Execution): (outer: Row, inner: Row) => T
 }
 
-export type ExpressionEnv = Pick<CompileEnv, 'catalog' | 'mode' | 'endlessCtes' | 'compilePlan'>
+export type ExpressionEnv = Pick<CompileEnv, 'catalog' | 'mode' | 'endlessCtes' | 'actingCtes' | 'compilePlan'>

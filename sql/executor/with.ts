@@ -10,7 +10,7 @@ import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { some } from '../plan/walk.ts'
 import type { Row, Value } from '../types/value.ts'
-import { mayBeEndless } from './effects.ts'
+import { actsWhenRead, mayBeEndless } from './effects.ts'
 import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import { keyTable } from './hashing.ts'
@@ -23,8 +23,9 @@ import { compileKept, keepingRows, workKey } from './rescan.ts'
 type Of<K extends Plan['kind']> = Extract<Plan, { kind: K }>
 
 export function compileWith(plan: Of<'with'>, around: CompileEnv): Operator {
-  const env = { ...around, endlessCtes: [...(around.endlessCtes ?? [])] }
+  const env = { ...around, endlessCtes: [...(around.endlessCtes ?? [])], actingCtes: [...(around.actingCtes ?? [])] }
   for (const cte of plan.ctes) if (!cte.modifies && mayBeEndless(cte.plan, env)) env.endlessCtes.push(cte.slot)
+  for (const cte of plan.ctes) if (!cte.modifies && actsWhenRead(cte.plan, env)) env.actingCtes.push(cte.slot)
   const ctes = plan.ctes.map((cte) => ({
     ...cte,
     operator: cte.modifies ? env.compilePlan(cte.plan, env) : compileKept(cte.plan, env),

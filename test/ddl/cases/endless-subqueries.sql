@@ -27,3 +27,6 @@ analyze wide;
 set temp_file_limit = '4MB';
 select count((select l.b || r.b from wide l, wide r where l.a + r.a > o limit 1)) from generate_series(1, 12) o;
 select sum((with recursive r(b, n) as (select b, 0 from wide union all select b, n + o from r where n < 1) select n from r where n > 0 limit 1)) from generate_series(1, 12) o;
+create function noted() returns int language plpgsql as $$begin insert into checked values (1); raise 'no'; end$$;
+with c as (select noted()) select a from t where a = 2 or (a > 2 and a in (table c)) limit 1;
+select count(*) from checked;
