@@ -38,7 +38,7 @@ const REPLAYS = Symbol('rows kept for the next run')
 export function keepingRows(plan: Plan, input: Operator): Operator {
   const watched = surroundingsOf(plan)
   if (watched.isChanging) return input
-  const places = placesOf(plan)
+  const own = undisturbed(plan, input)
   return {
     *run(x) {
       if (!x.kept.has(REPLAYS)) x.kept.set(REPLAYS, new Map())
@@ -46,7 +46,7 @@ export function keepingRows(plan: Plan, input: Operator): Operator {
       let kept = replays.get(input)
       if (kept === undefined || !areAsSeen(watched, x, kept.seen)) {
         if (kept?.readers === 0) kept.replay.close()
-        kept = { replay: new Replay(x, () => undisturbed(input, places, x)), seen: seenOf(watched, x), readers: 0 }
+        kept = { replay: new Replay(x, () => own.run(x)), seen: seenOf(watched, x), readers: 0 }
         replays.set(input, kept)
       }
       kept.readers++
@@ -79,8 +79,16 @@ function placesOf(plan: Plan, places: Places = { names: [], slots: [] }): Places
   return places
 }
 
-/** A kept run rests until more rows are wanted. Meanwhile the same plan may run for other outer values, and use the same places. */
-function* undisturbed(input: Operator, { names, slots }: Places, x: Execution): Steps {
+/**
+ * While one run rests, the same plan may run again and use the same places: for other outer values until more kept rows are wanted, or
+ * where a subquery stands twice in an expression that is evaluated again after a pause.
+ */
+export function undisturbed(plan: Plan, input: Operator): Operator {
+  const places = placesOf(plan)
+  return places.names.length === 0 ? input : { run: (x) => restoring(input, places, x) }
+}
+
+function* restoring(input: Operator, { names, slots }: Places, x: Execution): Steps {
   for (const step of input.run(x)) {
     const [kept, outer] = [names.map((name) => x.kept.get(name)), slots.map((slot) => x.outer[slot])]
     yield step

@@ -19,7 +19,7 @@ import { isMemoKey, Memo } from '../memo.ts'
 import { rowBytes } from '../memory/memory.ts'
 import { type Execution, type Operator, OwnWork, Pause, SLICE_OVER, type Steps } from '../operator.ts'
 import { MUST_NOT_WAIT } from '../pace.ts'
-import { keepingRows } from '../rescan.ts'
+import { keepingRows, undisturbed } from '../rescan.ts'
 import { areAsSeen, type Surroundings, seenOf, surroundingsOf } from '../surroundings.ts'
 import { cannotWait, Suspend } from '../suspend.ts'
 import { bindNullSafe, type Callable, type CallSite, callSite, isBuiltIn } from './functions.ts'
@@ -63,7 +63,10 @@ export function subplanSite(e: SubplanExpression, env: ExpressionEnv): SubplanSi
   return {
     expression: e,
     operator: () =>
-      (operator ??= env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined, isRescanned })),
+      (operator ??= undisturbed(
+        plan,
+        env.compilePlan(plan, { ...env, isDrained: false, firstRows: undefined, isRescanned }),
+      )),
     keeping() {
       return (keeping ??= keepingRows(plan, this.operator()))
     },
