@@ -14,6 +14,7 @@ import { typedLike } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { Plan } from '../plan/plan.ts'
 import { mapChildren, sameExpression, some } from '../plan/walk.ts'
+import { isOrderToStop } from '../types/deadline.ts'
 import type { Row, Value } from '../types/value.ts'
 import { fitsLoop, hasEffects } from './effects.ts'
 import type { CompileEnv } from './env.ts'
@@ -149,6 +150,7 @@ function* joinedRows(loop: RowLoop<{ out: RowBatch }>, x: Execution): Steps {
       else yield pause
     }
   } catch (error) {
+    if (isOrderToStop(error)) throw error
     // Whoever wants no more than the rows before a failure never hears of it.
     yield* madeRows(state)
     throw error

@@ -12,6 +12,7 @@ import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
+import { isOrderToStop } from '../../types/deadline.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { cursorOf, Given, opening } from '../cursor.ts'
@@ -211,7 +212,7 @@ function gathering(search: Search, outer: Operator, env: CompileEnv): Operator {
       if (wanted !== undefined) yield* handOn(x, batches.splice(0), wanted)
     } catch (error) {
       // A cursor gets the rows that came before the outer side failed.
-      if (batches.length > 0) yield* handOn(x, batches, wanted!)
+      if (batches.length > 0 && !isOrderToStop(error)) yield* handOn(x, batches, wanted!)
       throw error
     } finally {
       x.kept.delete(search)

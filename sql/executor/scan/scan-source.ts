@@ -35,6 +35,7 @@ import { isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
+import { isOrderToStop } from '../../types/deadline.ts'
 import type { Counters, RelationCounters } from '../counters.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
@@ -161,6 +162,7 @@ export class ScanSource {
     try {
       reading.read(page, out)
     } catch (error) {
+      if (isOrderToStop(error)) throw error
       reading.failed = { error }
     }
     if (reading.left > 0) {

@@ -1,0 +1,42 @@
+/** A subquery that pauses goes on with its own rows, and an order to stop does not wait behind rows. */
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { setCancelRequests } from '../../sql/types/deadline.ts'
+import { openMemory, runScript } from '../ddl/run.ts'
+
+const server = await openMemory()
+const session = await server.connect()
+
+beforeAll(async () => {
+  await runScript(
+    session,
+    `create table many as select generate_series(1, 2000) a;
+create table texts as select a, case when a = 2 then repeat('b', 100000) else 'bc' end s from many;
+analyze;`,
+  )
+})
+afterAll(async () => {
+  await session.close()
+  await server.close()
+})
+
+test('a subquery that stands twice in an expression keeps its WITH rows over a pause', async () => {
+  const query = `select count(*) from many where (
+    with c as (select a + g from generate_series(1, 50) g) select count(*) from (table c union all table c) u
+  ) in (-a, 100 + a - a);`
+  expect(await runScript(session, query)).toContain('count\n2000\n')
+})
+
+test.each([
+  `select a from texts where regexp_replace(s, 'b+?', 'x', 'g') <> '' limit 1`,
+  `select t.a from texts t join many m on t.a = m.a and m.a < 500 and regexp_replace(s, 'b+?', m.a::text, 'g') <> '' limit 1`,
+])('a cancel is not lost behind the rows that a LIMIT takes: %s', async (query) => {
+  let isHeard = false
+  // Requests are looked for every 100 ms. This one comes after planning.
+  const sent = performance.now() + 100
+  setCancelRequests(() => !isHeard && (isHeard = performance.now() > sent))
+  const answer = await runScript(session, `select 0 from pg_sleep(0.15) union all (${query});`).finally(() =>
+    setCancelRequests(() => false),
+  )
+  expect(isHeard).toBe(true)
+  expect(answer).toContain('57014')
+})
