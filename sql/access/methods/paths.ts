@@ -40,7 +40,10 @@ function search(strategy: number, query: Value): Search {
     case 12: // ~
     case 13:
       return below(literalBeginning(query as string))
-    default: // comparisons, ltxtquery, arrays of lquery
+    case 16: // ?
+    case 17:
+      return anyOf((query as ArrayValue).elements.map((each) => (each === null ? ALL : search(12, each))))
+    default: // comparisons, ltxtquery
       return ALL
   }
 }

@@ -1,0 +1,12 @@
+create extension ltree;
+create table nodes (id int primary key, path ltree, others ltree[]);
+insert into nodes select g, ('a' || g % 5 || '.b' || g % 7 || '.c' || g)::ltree, array[('x' || g % 9 || '.y' || g)::ltree] from generate_series(1, 300) g;
+create index on nodes using gist (path);
+create index on nodes using gist (others);
+set enable_seqscan = off;
+select count(*), sum(id) from nodes where path ? array['a1.b2.*', 'a3.*.c13']::lquery[];
+select count(*), sum(id) from nodes where array['a1.b2.*', '*.c14']::lquery[] ? path;
+select count(*), sum(id) from nodes where path ? array['A1@.b2.*', 'a2|a3.b1.*']::lquery[];
+select count(*), sum(id) from nodes where path ? '{}'::lquery[];
+select count(*), sum(id) from nodes where path ? array['a1.*', null]::lquery[];
+select count(*), sum(id) from nodes where others ? array['x1.*', 'x2.y11']::lquery[];
