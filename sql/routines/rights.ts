@@ -57,6 +57,7 @@ function enterClauses({ settings, transaction }: Backend, own: Map<string, strin
   return (failed, pauses) => {
     leave(failed, pauses)
     if (transaction.txn !== txn) return
+    own.set(READ_ONLY, transaction.readOnly ? 'on' : 'off')
     transaction.readOnly = readOnly
     transaction.isSetReadOnly = isSetReadOnly
   }
