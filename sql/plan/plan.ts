@@ -53,7 +53,7 @@ export interface IndexBounds {
 export interface RangeBound {
   readonly expression: Expression
   readonly inclusive: boolean
-  /** The column's type, where it is another kind of time than the value's. The bound then only comes near. */
+  /** The column's type, where it is another kind of time than the value's, or real for a double. The bound then only comes near. */
   readonly as?: Oid
   /** Of `(a, b) > (1, 2)`: values for the next columns, which have the same direction. The bound is inclusive, and only comes near. */
   readonly further?: readonly Expression[]

@@ -6,6 +6,7 @@ import { type BoundValues, clusteredIndex, entryPrefix, keyColumn, pointWriter, 
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Plan, RangeBound } from '../../plan/plan.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
+import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import type { Execution } from '../operator.ts'
@@ -83,6 +84,7 @@ export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => Bo
     if (bound === undefined) return none
     const { expression, as } = bound
     const value = boundValue(expression, env)
+    if (as === OID.float4) return (x) => nearestReal(value(x))
     return as === undefined ? value : (x) => timeBound(value(x), expression.type, as, side, x.context.settings)
   }
   const [low, high] = [endOf(lower, 'lower'), endOf(upper, 'upper')]
@@ -95,3 +97,6 @@ export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => Bo
   const further = [lower, upper].map((bound) => (bound?.further ?? []).map((e) => boundValue(e, env)))
   return (x) => ({ ...values(x), further: further.map((end) => end.map((value) => value(x))) })
 }
+
+/** No real lies between a double and this. */
+const nearestReal = (double: Value): Value => (double === null ? null : Math.fround(double as number))

@@ -166,7 +166,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
       continue
     }
     if (isHash) return undefined
-    const ofOtherTime = matches.filter(({ value }) => isOtherTime(type, value.type) && !isVolatile(r.level, value))
+    const near = matches.filter(({ value }) => comesNear(type, value.type) && !isVolatile(r.level, value))
     // What follows from a bound is no rival of it.
     const isEcho = ({ source }: ColumnCondition) =>
       exact.some((other) => other.source !== source && other.source === origins.get(source))
@@ -189,7 +189,7 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
     lower = together(ofLower)
     upper = together(ofUpper)
     const loose = [...looserConstants(catalog, ofLower), ...looserConstants(catalog, ofUpper)]
-    for (const match of [...exact, ...ofOtherTime]) {
+    for (const match of [...exact, ...near]) {
       if (loose.includes(match)) continue
       const { strategy, value, source } = match
       const [isLower, isUpper] = [strategy >= 3 && lower === undefined, strategy <= 3 && upper === undefined]
@@ -350,6 +350,8 @@ export function isComparable(columnType: Oid, valueType: Oid): boolean {
 }
 export const isOtherTime = (columnType: Oid, valueType: Oid): boolean =>
   columnType !== valueType && TIMES.has(columnType) && TIMES.has(valueType)
+const comesNear = (columnType: Oid, valueType: Oid): boolean =>
+  isOtherTime(columnType, valueType) || (columnType === OID.float4 && valueType === OID.float8)
 const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])
 
 /**

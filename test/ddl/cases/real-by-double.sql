@@ -1,0 +1,10 @@
+create table marks (id int primary key, score real);
+insert into marks select g, (g - 200) / 10.0 from generate_series(1, 400) g;
+insert into marks values (401, 'nan'), (402, 'infinity'), (403, '-infinity'), (404, null), (405, '-0'), (406, 3.4028235e38), (407, 1e-45);
+create index on marks (score);
+create table asked (limit_of float8);
+insert into asked values (0.1), (0.1::real), (0.5), (0), ('-0'), (1e300), (-1e300), (1e-300), (-1e-300), ('nan'), ('infinity'), (null), (3.40282355e38);
+analyze marks;
+set enable_seqscan = off;
+select limit_of, (select count(*) from marks where score = limit_of) as equal, (select count(*) from marks where score < limit_of) as below, (select count(*) from marks where score <= limit_of) as up_to, (select count(*) from marks where limit_of < score) as above, (select count(*) from marks where score >= limit_of) as since from asked order by limit_of, limit_of::text;
+select limit_of, (select min(score) from marks where score > limit_of), (select max(score) from marks where score < limit_of) from asked where limit_of not between -1 and 0.01 order by 1;
