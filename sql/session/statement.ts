@@ -76,6 +76,9 @@ export interface PreparedQuery {
   readonly accesses: Accesses
   readonly viewAccesses: readonly ViewAccess[]
   readonly catalogVersion: number
+  /** Those that chose its statement's cache, unless they changed between finding the statement and planning it. */
+  readonly searchPath: readonly Oid[]
+  readonly planning: string
   /** Settings the statement's literals were read under; undefined: they do not matter. */
   readonly settingsEpoch: number | undefined
   readonly labels: BindContext['labels']
@@ -335,7 +338,15 @@ export const hasTypes = ({ parameterTypes }: PreparedQuery, types: readonly Oid[
 export const isCurrent = (host: StatementHost, statement: Statement, known: PreparedQuery): boolean =>
   known.catalogVersion === host.catalog.version &&
   (statement.reading !== undefined || isReadAsNow(known, host)) &&
-  hasSamePolicies(known, host)
+  hasSamePolicies(known, host) &&
+  isPlannedAsNow(known, host)
+
+function isPlannedAsNow({ searchPath, planning }: PreparedQuery, host: StatementHost): boolean {
+  const now = host.searchPath
+  if (planning !== host.settings.planning || searchPath.length !== now.length) return false
+  for (let i = 0; i < now.length; i++) if (searchPath[i] !== now[i]) return false
+  return true
+}
 
 /** Whether the role and row_security are those that the query was planned for, where they matter. */
 export const hasSamePolicies = ({ reader }: PreparedQuery, host: StatementHost): boolean =>
@@ -422,6 +433,8 @@ export function planQuery(
     accesses: b.accesses,
     viewAccesses: b.viewAccesses,
     catalogVersion: host.catalog.version,
+    searchPath: host.searchPath,
+    planning: host.settings.planning,
     settingsEpoch: b.dependsOnSettings ? host.settings.epoch : undefined,
     labels: b.labels,
     peeks: repeated && query.command === 'select' && peek === undefined ? peeksOf(query, host.catalog) : [],

@@ -1,0 +1,62 @@
+/** What changes, fails or rests between the messages of one statement, beside PostgreSQL. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
+import { query, RawClient } from './raw-client.ts'
+
+interface Talker {
+  /** Sends, and notes the answers up to ReadyForQuery or to `last`. */
+  (messages: string | Buffer[], last?: string): Promise<void>
+  readonly client: RawClient
+}
+type Talk = (a: Talker, b: Talker, c: Talker) => Promise<void>
+
+const FILL = `drop schema if exists s cascade; drop schema public cascade; create schema public;
+  create table t (id int primary key, v text); insert into t values (1, 'a'), (2, 'b'), (3, 'c')`
+const OTHER = "create schema s; create table s.t (id int, v text, w int); insert into s.t values (1, 'other')"
+
+async function transcript({ port }: TestServer, talk: Talk): Promise<string[]> {
+  const lines: string[] = []
+  const open = async (): Promise<Talker> => {
+    const client = await RawClient.start(port)
+    const ask = async (messages: string | Buffer[], last = 'Z'): Promise<void> => {
+      client.send(...(typeof messages === 'string' ? [query(messages)] : messages))
+      lines.push(...(await client.until(last)).filter((line) => !/^[TNS]/.test(line)))
+    }
+    return Object.assign(ask, { client })
+  }
+  const all = [await open(), await open(), await open()] as const
+  await all[2](FILL)
+  await talk(...all)
+  for (const { client } of all) client.close()
+  return lines
+}
+
+/** `a` waits for a migration that gives its path another table of that name. */
+const behindMigration =
+  (text: string): Talk =>
+  async (a, b, c) => {
+    await a('set search_path = s, public')
+    await b(`begin; alter table t add w int; ${OTHER}`)
+    const waiting = a(text)
+    await sleep(100)
+    b.client.send(query('commit'))
+    await waiting
+    await c(text)
+  }
+
+describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', () => {
+  let servers: TestServer[]
+  beforeAll(async () => {
+    servers = await Promise.all([startAlopex(), startPostgres()])
+  })
+  afterAll(() => Promise.all(servers.map((server) => server.dispose())))
+
+  test.each<[string, Talk]>([
+    ['a plan that is made again is not for other paths', behindMigration("update t set v = v || 'x' returning v")],
+    ['nor one that could not be made before', behindMigration('select v, w from t order by id')],
+  ])('%s', async (_, talk) => {
+    const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
+    expect(ours).toEqual(theirs)
+  })
+})
