@@ -245,6 +245,7 @@ export class ExtendedQuery implements NamedQueries {
       named.runs++
       this.closePortal(portal)
       const made = newPortal(portal, statement, parameters, resultFormats, prepared)
+      made.searchPath = this.#session.settings.quick.searchPath
       if (this.#session.transaction.isInSavepoint) made.sequence = nextSequence(this.#session)
       this.#session.portals.set(portal, made)
     })

@@ -23,6 +23,8 @@ export interface Portal {
   readonly parameters: readonly Value[]
   readonly formats: readonly Format[]
   prepared: PreparedQuery | undefined
+  /** search_path at its Bind. */
+  searchPath: string | undefined
   fields: readonly Field[] | undefined
   execution: Execution | undefined
   steps: Steps | undefined
@@ -59,6 +61,7 @@ export const newPortal = (
   parameters,
   formats,
   prepared,
+  searchPath: undefined,
   fields: prepared?.fields,
   execution: undefined,
   steps: undefined,

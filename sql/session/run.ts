@@ -426,9 +426,22 @@ export class Runner implements Runs {
     // A utility has made this plan, and perhaps a table for its rows: all of that begins anew.
     if (portal.prepared!.again === undefined && portal.statement.prepared === undefined)
       throw new Suspend(Promise.resolve(), 'Lock')
-    const binding = this.restartable(() => this.#prepareAgain(portal, announce))
+    const binding = this.restartable(() => this.#underPathOf(portal, () => this.#prepareAgain(portal, announce)))
     const lock = () => this.#lockTables(portal)
     return binding instanceof Promise ? binding.then(lock) : lock()
+  }
+
+  /** Its names mean what they meant at Bind, whatever was set since. */
+  #underPathOf({ searchPath }: Portal, work: () => void): void {
+    const { settings } = this.#session
+    const mark = settings.mark()
+    if (searchPath !== undefined && searchPath !== settings.quick.searchPath)
+      settings.set('search_path', searchPath, true, true)
+    try {
+      work()
+    } finally {
+      settings.undoTo(mark)
+    }
   }
 
   #prepareAgain(portal: Portal, announce: boolean): void {

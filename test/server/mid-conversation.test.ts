@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
-import { query, RawClient } from './raw-client.ts'
+import { bind, execute, parse, query, RawClient, sync } from './raw-client.ts'
 
 interface Talker {
   /** Sends, and notes the answers up to ReadyForQuery or to `last`. */
@@ -14,6 +14,7 @@ type Talk = (a: Talker, b: Talker, c: Talker) => Promise<void>
 const FILL = `drop schema if exists s cascade; drop schema public cascade; create schema public;
   create table t (id int primary key, v text); insert into t values (1, 'a'), (2, 'b'), (3, 'c')`
 const OTHER = "create schema s; create table s.t (id int, v text, w int); insert into s.t values (1, 'other')"
+const run = (text: string, rows = 0): Buffer[] => [parse('', text), bind('', ''), execute('', rows)]
 
 async function transcript({ port }: TestServer, talk: Talk): Promise<string[]> {
   const lines: string[] = []
@@ -55,6 +56,21 @@ describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', ()
   test.each<[string, Talk]>([
     ['a plan that is made again is not for other paths', behindMigration("update t set v = v || 'x' returning v")],
     ['nor one that could not be made before', behindMigration('select v, w from t order by id')],
+    [
+      'a portal keeps the path of its Bind',
+      async (a, b, c) => {
+        const text = "insert into t values (7, 'x')"
+        await a(OTHER)
+        await a('begin')
+        await a([parse('', text), bind('p', ''), sync])
+        await a('set local search_path = s')
+        await b('create table unrelated ()')
+        await a([execute('p'), sync])
+        await a('show search_path; select count(*) from t; rollback')
+        await c([...run(text), sync])
+        await c('select count(*) from t')
+      },
+    ],
   ])('%s', async (_, talk) => {
     const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
     expect(ours).toEqual(theirs)
