@@ -37,6 +37,7 @@ import {
 } from './statement.ts'
 import { aborted } from './transaction.ts'
 import {
+  cannotRun,
   closeCursor,
   executeCursor,
   isReadAsCursor,
@@ -348,15 +349,18 @@ export class ExtendedQuery implements NamedQueries {
         return undefined
       }
       this.#session.checkFailed(statement)
+      if (portal.isBroken) throw cannotRun(portal)
       if (portal.prepared === undefined) return this.#executeUtility(portal, maxRows, sink)
       // What gives no rows runs once.
-      if (portal.done && portal.fields === undefined) throw sqlError('55000', `portal "${name}" cannot be run`)
+      if (portal.done && portal.fields === undefined) throw cannotRun(portal)
+      portal.isBroken = true
       if (portal.fields !== undefined) sink.fields(portal.fields, portal.formats)
       const began = performance.now()
       const result = isReadAsCursor(this.#session, portal, maxRows)
         ? executeCursor(this.#session, portal, maxRows, sink)
         : this.#session.runner.runPortal(portal, maxRows, sink)
       const finish = (tag: string | undefined): void => {
+        portal.isBroken = false
         if (tag !== undefined) this.#session.count(statement.text, began, tag)
         if (tag === undefined) sink.portalSuspended()
         else sink.commandComplete(tag)
@@ -376,17 +380,19 @@ export class ExtendedQuery implements NamedQueries {
       else sink.commandComplete(portal.tag!.replace(/\d+$/, String(given)))
     }
     const fields = portal.done ? portal.fields : utilityFor(statement.tag)?.fields?.(this.#session, statement)
-    if (portal.done && fields === undefined) throw sqlError('55000', `portal "${portal.name}" cannot be run`)
+    if (portal.done && fields === undefined) throw cannotRun(portal)
     portal.done = true
     portal.fields = fields
     if (fields !== undefined) sink.fields(fields, portal.formats)
     if (portal.tag !== undefined) return give()
+    portal.isBroken = true
     const began = performance.now()
     if (maxRows === 0 || fields === undefined) {
       const tag = this.#session.runner.runStatement(statement, portal.parameters, sink, false)
       const finish = (text: string): void => {
         // COMMIT and ROLLBACK end here; anything else waits for Sync.
         portal.tag = text
+        portal.isBroken = false
         this.#session.count(statement.text, began, text)
         sink.commandComplete(text)
       }
@@ -400,6 +406,7 @@ export class ExtendedQuery implements NamedQueries {
     )
     const finish = (text: string): void => {
       portal.tag = text
+      portal.isBroken = false
       this.#session.count(statement.text, began, text)
       give()
     }

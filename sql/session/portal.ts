@@ -33,6 +33,8 @@ export interface Portal {
   pendingAt: number
   /** All rows are taken; a further Execute gives none. */
   done: boolean
+  /** An Execute has not come to its end: once that is over, it runs no more. */
+  isBroken: boolean
   /** It has a name, and its plan is running: the functions that it calls can neither read nor close it. */
   isActive?: boolean
   /** Rows given so far. */
@@ -68,6 +70,7 @@ export const newPortal = (
   pending: [],
   pendingAt: 0,
   done: false,
+  isBroken: false,
   sent: 0,
   cursor: undefined,
 })

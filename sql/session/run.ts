@@ -462,7 +462,8 @@ export class Runner implements Runs {
     if (this.#inside > 0) return undefined
     for (const portal of this.#session.portals.values()) {
       const { steps, done, kept, cursor, prepared } = portal
-      if (portal === next || done || kept !== undefined || cursor !== undefined || prepared === undefined) continue
+      if (portal === next || done || portal.isBroken) continue
+      if (kept !== undefined || cursor !== undefined || prepared === undefined) continue
       if (steps !== undefined) return this.#keepRest(portal, steps).then(() => this.#keepSuspended(next))
       const onlyReads =
         !mayWrite(prepared) &&

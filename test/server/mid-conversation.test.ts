@@ -71,6 +71,23 @@ describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', ()
         await c('select count(*) from t')
       },
     ],
+    ...[
+      'update t set v = 1 / (3 - id)',
+      'select 1 / (id - id) from t',
+      'explain analyze select 1 / (3 - id) from t',
+    ].map((text): [string, Talk] => [
+      `a portal that has failed runs no more: ${text}`,
+      async (a) => {
+        await a('begin')
+        await a([parse('', text), bind('p', ''), sync])
+        await a('savepoint s')
+        for (const step of [[execute('p'), sync], [execute('p'), sync], 'fetch p']) {
+          await a(step)
+          await a('rollback to s')
+        }
+        await a('delete from t')
+      },
+    ]),
   ])('%s', async (_, talk) => {
     const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
     expect(ours).toEqual(theirs)

@@ -388,7 +388,7 @@ const PARSED_ALL = 2 ** 31 - 1 // the parser's LONG_MAX
 
 async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Promise<string> {
   const portal = cursorOf(session, node.portalname!)
-  if (portal.isActive === true) throw cannotRun(portal)
+  if (portal.isActive === true || portal.isBroken) throw cannotRun(portal)
   if (portal.cursor === undefined) {
     if (!portal.statement.isQuery) throw cannotRun(portal)
     portal.cursor = {
@@ -420,7 +420,7 @@ async function fetch(session: Backend, node: FetchStmt, call: UtilityCall): Prom
   }
 }
 
-const cannotRun = ({ name }: Portal): SqlError => sqlError('55000', `portal "${name}" cannot be run`)
+export const cannotRun = ({ name }: Portal): SqlError => sqlError('55000', `portal "${name}" cannot be run`)
 
 const HELD_PIECES = 4
 
