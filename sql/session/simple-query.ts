@@ -65,8 +65,9 @@ export class SimpleQuery {
   #several(sql: string, given: readonly Piece[], sink: Sink): MaybePromise<void> {
     let parsed = given
     if (parsed.length === 0) {
-      sink.emptyQuery()
-      return undefined
+      // An Execute without its Sync may have come before.
+      const committing = this.#endImplicit()
+      return committing === undefined ? sink.emptyQuery() : committing.then(() => sink.emptyQuery())
     }
     if (parsed.length === 1) {
       const statement = makeStatement(parsed[0]!.node, sql, sql, [])

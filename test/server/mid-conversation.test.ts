@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
-import { bind, execute, parse, query, RawClient, sync } from './raw-client.ts'
+import { bind, execute, flush, parse, query, RawClient, sync } from './raw-client.ts'
 
 interface Talker {
   /** Sends, and notes the answers up to ReadyForQuery or to `last`. */
@@ -88,6 +88,14 @@ describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', ()
         await a('delete from t')
       },
     ]),
+    [
+      'an empty Query commits what came before it',
+      async (a, b) => {
+        await a([...run('delete from t'), flush], 'C')
+        await a('-- ping')
+        await b('select count(*) from t')
+      },
+    ],
   ])('%s', async (_, talk) => {
     const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
     expect(ours).toEqual(theirs)
