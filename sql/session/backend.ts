@@ -545,6 +545,11 @@ export abstract class Backend implements ContextHost {
       if (portal.cursor?.[unless] !== true) this.extended.closePortalNow(portal)
   }
 
+  /** Between the statements of one Query: the connection writes the next one's rows by it. */
+  reportEncoding(): void {
+    this.#reports.tell(this.sink, true)
+  }
+
   /** After a commit of this session's. */
   reportToken(): void {
     if (this.server.cluster !== undefined) this.#reports.add(SESSION_TOKEN)

@@ -80,7 +80,10 @@ export class SimpleQuery {
       for (let i = at; i < parsed.length; i++) {
         const { node, text, isBorrowed } = parsed[i]!
         const isLast = i === parsed.length - 1
-        if (i > 0) this.#session.startTimeout()
+        if (i > 0) {
+          this.#session.startTimeout()
+          this.#session.reportEncoding()
+        }
         const statement = makeStatement(node, text, sql, [])
         const asWritten = (): MaybePromise<void> =>
           isBorrowed === true

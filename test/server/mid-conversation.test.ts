@@ -96,6 +96,10 @@ describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', ()
         await b('select count(*) from t')
       },
     ],
+    [
+      'client_encoding holds from the next statement of a Query',
+      (a) => a('set client_encoding = latin1; select chr(233); reset client_encoding; select chr(233)'),
+    ],
   ])('%s', async (_, talk) => {
     const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
     expect(ours).toEqual(theirs)
