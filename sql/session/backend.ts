@@ -170,7 +170,7 @@ export abstract class Backend implements ContextHost {
   #closed = false
   readonly #paths = new SearchPaths(this)
   readonly #reports: ChangeReports
-  /** From an Execute to its Sync. As in PostgreSQL, only what is different by then is reported. */
+  /** From an Execute to its Sync. As in PostgreSQL, it is not idle, and only what is different by then is reported. */
   awaitsSync = false
   /** Inside a simple Query with several statements: they share one implicit transaction. */
   severalStatements = false
@@ -443,7 +443,8 @@ export abstract class Backend implements ContextHost {
     return this.transaction.status
   }
   get state(): ActivityState {
-    return this.#running || this.attempt?.isUnderWay === true ? 'active' : IDLE_STATES[this.transaction.status]
+    const isActive = this.#running || this.awaitsSync || this.attempt?.isUnderWay === true
+    return isActive ? 'active' : IDLE_STATES[this.transaction.status]
   }
 
   fail(): void {
@@ -587,10 +588,17 @@ export abstract class Backend implements ContextHost {
     this.startTimeout()
   }
 
+  /** The time that it is idle counts from the end of each Sync. */
+  reachSync(sink: Sink): void {
+    this.sink = sink
+    this.awaitsSync = false
+    this.#isAtSync = !this.#running
+  }
+
   /** The commit of statements without BEGIN, which have ended, takes its time: the session runs again, and nobody rolls back under it. */
   beginSync(): void {
     if (this.#running) return
-    this.#running = this.#isAtSync = true
+    this.#running = true
     clearTimeout(this.#idleTimer)
   }
   #isAtSync = false
@@ -699,7 +707,10 @@ export abstract class Backend implements ContextHost {
     }
     this.severalStatements = false
     this.#interrupts.setTimeout(0)
-    if (!now) return
+    if (!now) {
+      if (wasAtSync) this.watchIdling(true)
+      return
+    }
     // Told to end while it ran, and it came to its end first: there is no next statement to say so.
     if (this.#interrupts.terminated !== undefined) {
       this.transaction.rollback()
@@ -712,7 +723,7 @@ export abstract class Backend implements ContextHost {
     this.counters.activeMs += tookMs
     const { quick } = this.settings
     if (!wasAtSync && (quick.logMinDurationMs >= 0 || quick.logsDurations)) this.log.ended(tookMs)
-    this.watchIdling(true)
+    if (!this.awaitsSync) this.watchIdling(true)
   }
 
   /** Starts the timeouts of an idle session, or stops them while another node works for it. */

@@ -260,7 +260,8 @@ export class ExtendedQuery implements NamedQueries {
     if (portal === undefined || !locksAsItGives(this.#session, portal)) return undefined
     return this.#session.guard(() => {
       this.#session.begin(portal.statement.text, this.#session.sink)
-      this.#session.awaitsSync = true
+      // The unnamed one gets here at the Sync, and no other follows if it fails.
+      this.#session.awaitsSync = name !== ''
       return openCursor(this.#session, portal)
     })
   }
@@ -435,8 +436,7 @@ export class ExtendedQuery implements NamedQueries {
 
   #sync(sink: Sink): MaybePromise<void> {
     return this.#session.guard(() => {
-      this.#session.sink = sink
-      this.#session.awaitsSync = false
+      this.#session.reachSync(sink)
       const end = (): void => {
         this.#session.idle()
       }

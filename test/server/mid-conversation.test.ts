@@ -100,6 +100,31 @@ describe.runIf(postgresBin() !== undefined)('in the midst of a conversation', ()
       'client_encoding holds from the next statement of a Query',
       (a) => a('set client_encoding = latin1; select chr(233); reset client_encoding; select chr(233)'),
     ],
+    [
+      'who has not sent its Sync is not idle',
+      async (a, b, c) => {
+        await a("begin; set idle_in_transaction_session_timeout = 300; set application_name = 'reader'")
+        await a([...run('table t order by id', 1), flush], 's')
+        await b('set idle_session_timeout = 300')
+        await b([...run('insert into t values (4)'), flush], 'C')
+        await sleep(400)
+        await c("select state from pg_stat_activity where application_name = 'reader'")
+        await a([execute(), sync])
+        await b([sync])
+        await a([], 'E')
+        await b([], 'E')
+      },
+    ],
+    [
+      'a Sync alone keeps a session alive',
+      async (a) => {
+        await a('set idle_session_timeout = 600')
+        for (let i = 0; i < 4; i++) {
+          await sleep(200)
+          await a([sync])
+        }
+      },
+    ],
   ])('%s', async (_, talk) => {
     const [ours, theirs] = await Promise.all(servers.map((server) => transcript(server, talk)))
     expect(ours).toEqual(theirs)

@@ -86,7 +86,7 @@ function rowOf(backend: Backend): Activity['row'] {
     wait?.[1] ?? null,
     transaction.block === 'idle' ? null : orNull(backend.transactionStart),
     // What another thread runs has begun a moment ago.
-    state === 'active' && !backend.running ? clockMicros() : orNull(backend.queryStart),
+    backend.attempt?.isUnderWay === true && !backend.running ? clockMicros() : orNull(backend.queryStart),
     backend.startedAt,
     orNull(backend.stateChange),
     address,
