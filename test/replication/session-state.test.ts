@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { chance } from '../concurrency/random.ts'
-import { ask, connect, following, LIMIT_MS, waitForReplicas } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, untilAnswer, waitForReplicas } from '../support/cluster.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
 
 const SEEDS = Number(process.env.SEEDS ?? 60)
@@ -91,6 +91,18 @@ test('an idle_session_timeout that is changed on the primary holds for the whole
   await new Promise((resolve) => setTimeout(resolve, 1300))
   await client.query('set idle_session_timeout = 50')
   expect(await ended).toMatchObject({ code: '57P05' })
+})
+
+test('a role that was set on the primary outlasts a reload on the replica', async () => {
+  const client = await connect(replica)
+  await client.query('set a.b = 0; set work_mem = 1000; set lock_timeout = 1000')
+  await client.query('begin; set role clerk; set a.b = 1; commit')
+  for (const change of ['set lock_timeout = 2000', 'reset lock_timeout']) {
+    await ask(replica, `alter system ${change}`)
+    await ask(replica, 'select pg_reload_conf()')
+    await untilAnswer(replica, 'show lock_timeout', [[change.startsWith('set') ? '2s' : '0']])
+    expect(await answer(client, "select current_user, current_setting('a.b')")).toBe('SELECT [["clerk","1"]]')
+  }
 })
 
 test('a function that writes is passed on when it is named like a column', async () => {

@@ -84,6 +84,7 @@ export class Conversation {
     this.there = new SessionThere(passage, host, this.statements, {
       read: (bytes) => this.#read(bytes),
       lost: () => this.#lost(),
+      hasState: () => this.hasStateThere,
     })
   }
 

@@ -25,6 +25,8 @@ interface Listener {
   /** Takes the whole messages that `bytes` begins with, and returns where they end. */
   read(bytes: Buffer): number
   lost(): void
+  /** The session there has something of its own, such as a role or other settings. */
+  hasState(): boolean
 }
 
 export class SessionThere {
@@ -92,7 +94,8 @@ export class SessionThere {
     const { settings, token, discards, passesAll } = this.#passage
     const asked: string[] = []
     if (discards !== this.#discards) asked.push('discard sequences')
-    if (settings !== this.#settings) asked.push(settings)
+    // A reload may change those here at any time, and sending them would reset what the client has set there.
+    if (settings !== this.#settings && !this.#listener.hasState()) asked.push(settings)
     if (token !== this.#token) asked.push(`set alopex.session_token = '${token}'`)
     try {
       if (asked.length > 0) await this.ask(PREPARATION + asked.join('; '))
