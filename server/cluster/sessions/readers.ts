@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { asWriteBatch, forEachOperation } from '../../../storage/engine/batch.ts'
 import type { Batch } from '../../../storage/engine/engine.ts'
 import { type NodeId, type Timestamp, timestamp } from '../../../storage/keys/brand.ts'
+import { endOfMillisecond, millisecondsOf } from '../../../storage/keys/clock.ts'
 import { GARBAGE_MARK } from '../../../storage/keys/map.ts'
 import type { OtherThreads } from '../../../storage/kv/kv.ts'
 import type { Roster } from '../members/roster.ts'
@@ -55,11 +56,16 @@ export class ReplicaReaders {
       if (!members.has(node) || roster.absentMs(node) >= syncTimeoutMs()) this.#oldest.delete(node)
   }
 
-  /** The oldest snapshot for which versions are kept. */
+  /** The oldest snapshot for which versions are kept. One whose time is over hides the younger ones of its node, which still have theirs. */
   readonly oldest = (): number => {
     let oldest = Number.POSITIVE_INFINITY
     const now = performance.now()
-    for (const { at, since } of this.#oldest.values()) if (now - since < this.#readMs) oldest = Math.min(oldest, at)
+    for (const { at, since } of this.#oldest.values()) {
+      const ageMs = Math.floor(now - since)
+      // The wall clock may have been set back.
+      const nowMs = Math.max(Date.now(), millisecondsOf(at) + ageMs)
+      oldest = Math.min(oldest, ageMs < this.#readMs ? at : endOfMillisecond(nowMs - this.#readMs))
+    }
     return oldest
   }
 }
