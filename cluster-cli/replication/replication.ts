@@ -191,9 +191,9 @@ export async function promote(
   const { loss } = rows.rows[0]!
   for (let tries = 0; tries < PROMOTED_TRIES; tries++) {
     // It turns clients away while it changes its role.
-    const asked = await connected(at, (client) => client.query('select where not pg_is_in_recovery()')).catch(
-      () => undefined,
-    )
+    const asked = await connected(at, (client) =>
+      client.query('select where not pg_catalog.pg_is_in_recovery()'),
+    ).catch(() => undefined)
     if (asked?.rowCount === 1) return `${loss} The node is the primary now.`
     await new Promise((resolve) => setTimeout(resolve, 100))
   }

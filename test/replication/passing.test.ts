@@ -229,6 +229,8 @@ test('a session of the primary reads from the replica what it has written', asyn
   // What writes, locks, has a transaction, or tells of the session, is the primary's.
   expect(await rowsOf(client, 'insert into far values (21) returning pg_is_in_recovery()')).toEqual([[false]])
   expect(await rowsOf(client, 'select pg_is_in_recovery() from far where n = 1 for update')).toEqual([[false]])
+  // As pg_dump asks: it leaves out the rows of a standby's unlogged tables.
+  expect(await rowsOf(client, 'SELECT pg_catalog.pg_is_in_recovery()')).toEqual([[false]])
   expect(await rowsOf(client, 'select pg_backend_pid()')).toEqual([
     [(client as unknown as { processID: number }).processID],
   ])

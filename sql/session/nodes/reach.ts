@@ -255,6 +255,8 @@ function called({ funcname = [], args = [] }: FuncCall, catalog: Catalog | undef
   if (name === 'set_config' && !isFalse(args[2])) found.isForPrimary = true
   if (SESSION_LOCKS.test(name) || name === 'setseed') found.leavesState = true
   if (isOwn(name, catalog)) found.isOwn = true
+  // In this spelling pg_dump, libpq and other nodes ask whom they have connected to.
+  if (name === 'pg_is_in_recovery' && funcname.length > 1) found.isOwn = true
   if (name === 'pg_sequence_last_value') found.readsSequence = true
   if (mayWrite(name, catalog)) found.isForPrimary = true
   if (isShared(name, catalog)) found.movesBlock = true
