@@ -105,6 +105,21 @@ test('a role that was set on the primary outlasts a reload on the replica', asyn
   }
 })
 
+test('what only a role may set goes along with that role', async () => {
+  const told = async (server: TestServer): Promise<string[]> => {
+    await ask(server, 'create role operator login in role postgres')
+    const client = new pg.Client({ host: server.host, port: server.port, user: 'operator', database: 'postgres' })
+    await client.connect()
+    const shows = "select current_user, current_setting('session_replication_role') from t limit 1 for share"
+    const lines: string[] = []
+    for (const text of ['set role postgres', 'set session_replication_role = replica', shows])
+      lines.push(await answer(client, text))
+    await client.end()
+    return lines
+  }
+  expect(await told(replica)).toEqual(await told(postgres))
+})
+
 test('a function that writes is passed on when it is named like a column', async () => {
   for (const server of [postgres, primary])
     await ask(server, "create function drawn(t) returns bigint language sql as $$select nextval('s')$$")

@@ -14,7 +14,9 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Kv } from '../../../storage/kv/kv.ts'
+import { NO_DATABASE } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
+import { maySet } from '../../catalog/privileges/privileges.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { sqlError } from '../../types/error.ts'
 import type { MaybePromise } from '../session.ts'
@@ -49,6 +51,7 @@ interface PassageHost extends Block {
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
   readonly catalog: Catalog
+  readonly server: { readonly catalogs: { catalog(database: Oid): Catalog } }
   readonly strings: Strings
   readonly identity: {
     readonly authenticatedUser: { readonly oid: Oid }
@@ -228,9 +231,14 @@ export class Passage {
 
   /** Statements that give another session the settings of this one. */
   get settings(): string {
-    const calls = [...this.#host.settings.ofSession()].map(
-      ([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`,
-    )
+    const { settings, server, identity } = this.#host
+    // What the login may not set was set by a role that it has taken on, and comes behind that.
+    const needsRole = (name: string): boolean =>
+      settingDefinition(name)?.context === 'superuser' &&
+      !maySet(server.catalogs.catalog(NO_DATABASE), identity.authenticatedUser.oid, name)
+    const calls = [...settings.ofSession()]
+      .sort(([a], [b]) => Number(needsRole(a)) - Number(needsRole(b)))
+      .map(([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`)
     return `reset session authorization; set role none; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }
 
