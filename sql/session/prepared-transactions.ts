@@ -104,6 +104,7 @@ export class PreparedTransactions {
   }
 
   #check(session: Preparing, name: string): void {
+    if (this.#copy !== undefined) throw sqlError('25006', 'cannot execute PREPARE TRANSACTION during recovery')
     if (Buffer.byteLength(name) >= NAME_BYTES) throw sqlError('22023', `transaction identifier "${name}" is too long`)
     const most = session.settings.number('max_prepared_transactions')
     if (most === 0)

@@ -29,7 +29,10 @@ const folder = mkdtempSync(join(tmpdir(), 'alopex-halves-'))
 beforeAll(async () => {
   // Where PostgreSQL is not installed, a single server stands for it.
   postgres = await (postgresBin() === undefined ? startAlopex() : startPostgres())
-  primary = await startAlopex({ folder: join(folder, 'a'), args: ['--name', 'a', '--mode', 'primary'] })
+  primary = await startAlopex({
+    folder: join(folder, 'a'),
+    args: ['--name', 'a', '--mode', 'primary', '-c', 'max_prepared_transactions=1'],
+  })
   for (const server of [postgres, primary]) await ask(server, SCHEMA)
   replica = await startAlopex({
     folder: join(folder, 'b'),
@@ -273,6 +276,8 @@ test(
 test.each([
   [[...STAYS, LOCKS[0]!], '25006'],
   [['begin read only', 'declare c cursor for table t', 'lock t'], '25006'],
+  [[...STAYS, "prepare transaction 'x'"], '25006'],
+  [['begin read only', 'table t', "prepare transaction 'x'", "commit prepared 'x'"], 'COMMIT'],
   [['begin read only', 'table t', 'set transaction read write'], '0A000'],
   [['select hides()'], '[[true]]'],
   [['do $$begin set local x.b = 1; end$$', "select current_setting('x.b'), pg_is_in_recovery()"], '[["",true]]'],

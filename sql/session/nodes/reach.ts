@@ -419,6 +419,7 @@ function lookAt(node: Node, catalog: Catalog | undefined, found: Found): void {
     const staysHere = isReadOnly && !JSON.stringify(options).includes('serializable')
     if ((kind === 'TRANS_STMT_BEGIN' || kind === 'TRANS_STMT_START') && !staysHere) found.isForPrimary = true
     if (kind === 'TRANS_STMT_COMMIT_PREPARED' || kind === 'TRANS_STMT_ROLLBACK_PREPARED') found.isForPrimary = true
+    if (kind === 'TRANS_STMT_PREPARE') found.isForPrimary = found.movesBlock = true
   } else if ('CopyStmt' in node) found.isForPrimary ||= node.CopyStmt.is_from === true
   else if ('ExplainStmt' in node) {
     // Without ANALYZE nothing is carried out.
