@@ -425,6 +425,8 @@ class Node implements EmbeddedDatabase, Server {
     if (this.#closing) throw sqlError('57P03', 'the database system is shutting down', { severity: 'FATAL' })
     const role = this.#role(options.user)
     if (role === undefined) throw sqlError('28000', `role "${options.user}" does not exist`, { severity: 'FATAL' })
+    if ((options.callerLogin ?? role.oid) !== role.oid)
+      throw sqlError('28000', `role "${options.user}" was renamed or dropped`, { severity: 'FATAL' })
     if (!role.canLogin)
       throw sqlError('28000', `role "${options.user}" is not permitted to log in`, { severity: 'FATAL' })
     const shared = this.catalogs.catalog(NO_DATABASE)
@@ -433,6 +435,8 @@ class Node implements EmbeddedDatabase, Server {
     const row = shared.databaseByName(options.database)
     if (row === undefined)
       throw sqlError('3D000', `database "${options.database}" does not exist`, { severity: 'FATAL' })
+    if ((options.callerDatabase ?? row.oid) !== row.oid)
+      throw sqlError('3D000', `database "${options.database}" was renamed`, { severity: 'FATAL' })
     // It is being dropped or renamed.
     if (options.isSteering !== true && this.kv.excludesReader(`database ${row.oid}`, 0))
       return new Promise((resolve) => setTimeout(resolve, LOGIN_AGAIN_MS)).then(() => this.connect(options))

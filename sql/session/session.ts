@@ -216,6 +216,8 @@ export interface ConnectOptions {
   readonly callerPid?: number
   /** That session's database, whose name may belong to another one by now. */
   readonly callerDatabase?: Oid
+  /** And the role that it has logged in as. Earlier releases do not tell. */
+  readonly callerLogin?: Oid
   /** What database and role had set when that session began: they count in place of what is set now. */
   readonly defaults?: readonly Layer[]
   /** Called with asynchronous notices when no statement is running. */

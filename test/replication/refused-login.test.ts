@@ -1,6 +1,6 @@
 /** The primary checks a login again at the session's first write. */
 import pg from 'pg'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter, waitForReplicas } from '../support/cluster.ts'
 
 test(
@@ -25,3 +25,22 @@ test(
   },
   LIMIT_MS,
 )
+
+test('a session writes in no database, and as no role, that has taken over a name', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('primary', '--mode', 'primary')
+  for (const sql of ['create database blue', 'create database green', 'create user z']) await ask(primary, sql)
+  const { host, port } = await start('replica', '--mode', 'replica', ...following(primary))
+  await waitForReplicas(primary, '1h')
+  const open = async (user: string, database: string): Promise<pg.Client> => {
+    const client = new pg.Client({ host, port, user, database })
+    await client.connect()
+    onTestFinished(() => client.end())
+    return client
+  }
+  const [inBlue, asZ] = [await open('postgres', 'blue'), await open('z', 'postgres')]
+  await ask(primary, 'alter database blue rename to former; alter database green rename to blue')
+  await ask(primary, 'alter role z rename to former; create user z superuser')
+  for (const client of [inBlue, asZ])
+    await expect(client.query('create table t ()')).rejects.toMatchObject({ code: '57P03' })
+})

@@ -25,6 +25,8 @@ export const CLIENT_PID = 'alopex.client_pid'
 export const CLIENT_DEFAULTS = 'alopex.client_defaults'
 /** Its OID. An earlier release keeps it as a setting, and its RESET ALL would fail on an unknown one that begins with `alopex.`. */
 export const CLIENT_DATABASE = 'alopex_client.database'
+/** The OID of its login, named so for the same reason. */
+export const CLIENT_LOGIN = 'alopex_client.login'
 const INVITED_MS = 3_600_000
 
 export const memberLogin = (secret: Buffer): Login => ({

@@ -17,7 +17,14 @@ import type { Layer } from '../../../sql/session/settings/settings.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { oid } from '../../../storage/keys/brand.ts'
 import { inMaintenanceDatabase, MAINTENANCE_DATABASE } from '../../maintenance-database.ts'
-import { CLIENT_DATABASE, CLIENT_DEFAULTS, CLIENT_PID, CLIENT_USER, type Entrance } from '../members/entrance.ts'
+import {
+  CLIENT_DATABASE,
+  CLIENT_DEFAULTS,
+  CLIENT_LOGIN,
+  CLIENT_PID,
+  CLIENT_USER,
+  type Entrance,
+} from '../members/entrance.ts'
 
 const EXPECT_MS = 2000
 
@@ -70,11 +77,12 @@ export class Switchboard implements Database {
     }
     const parameters = new Map(
       [...options.parameters].filter(
-        ([name]) => ![CLIENT_USER, CLIENT_PID, CLIENT_DATABASE, CLIENT_DEFAULTS].includes(name),
+        ([name]) => ![CLIENT_USER, CLIENT_PID, CLIENT_DATABASE, CLIENT_LOGIN, CLIENT_DEFAULTS].includes(name),
       ),
     )
     const pid = options.parameters.get(CLIENT_PID)
     const database = options.parameters.get(CLIENT_DATABASE)
+    const login = options.parameters.get(CLIENT_LOGIN)
     const defaults = options.parameters.get(CLIENT_DEFAULTS)
     return this.#ready.connect({
       ...options,
@@ -83,6 +91,7 @@ export class Switchboard implements Database {
       isPassedOn: true,
       ...(pid && { callerPid: Number(pid) }),
       ...(database && { callerDatabase: oid(Number(database)) }),
+      ...(login && { callerLogin: oid(Number(login)) }),
       ...(defaults && { defaults: JSON.parse(Buffer.from(defaults, 'base64').toString()) as Layer[] }),
     })
   }

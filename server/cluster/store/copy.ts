@@ -28,6 +28,7 @@ import { addressOf } from '../members/contact.ts'
 import {
   CLIENT_DATABASE,
   CLIENT_DEFAULTS,
+  CLIENT_LOGIN,
   CLIENT_PID,
   CLIENT_USER,
   memberLogin,
@@ -173,7 +174,8 @@ export async function callThrough(bundle: Bundle, node: Address, call: Call): Pr
 /** A start-up packet has 10,000 bytes. Where the defaults do not fit beside the client's settings, the other node takes those that it has now. */
 const SETTINGS_BYTES_MAX = 9000
 
-function parametersOf({ user, pid, databaseOid, settings, defaults }: Call): readonly (readonly [string, string])[] {
+function parametersOf(call: Call): readonly (readonly [string, string])[] {
+  const { user, pid, databaseOid, loginOid, settings, defaults } = call
   // The client has no say in who it is there.
   const own = settings.filter(([name]) => /^[\w.]+$/.test(name) && !/^alopex(?:\.client_|_client\.)/i.test(name))
   const coded = defaults && Buffer.from(JSON.stringify(defaults)).toString('base64')
@@ -184,6 +186,7 @@ function parametersOf({ user, pid, databaseOid, settings, defaults }: Call): rea
     ...(coded === undefined || coded.length > room ? [] : [[CLIENT_DEFAULTS, coded] as const]),
     [CLIENT_USER, encodeURIComponent(user)],
     [CLIENT_DATABASE, `${databaseOid}`],
+    [CLIENT_LOGIN, `${loginOid}`],
     ...(pid === undefined ? [] : [[CLIENT_PID, `${pid}`] as const]),
   ]
 }

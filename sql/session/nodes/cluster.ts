@@ -84,6 +84,7 @@ export interface Caller {
   readonly user: string
   readonly database: string
   readonly databaseOid: Oid
+  readonly loginOid: Oid
   readonly pid: number
   readonly clientAddress: string | undefined
   readonly clientPort: number | undefined

@@ -55,7 +55,9 @@ interface PassageHost extends Block {
   readonly strings: Strings
   readonly identity: {
     readonly authenticatedUser: { readonly oid: Oid }
-    readonly options: Omit<Caller, 'pid' | 'databaseOid' | 'settings'> & { readonly isPassedOn?: boolean | undefined }
+    readonly options: Omit<Caller, 'pid' | 'databaseOid' | 'loginOid' | 'settings'> & {
+      readonly isPassedOn?: boolean | undefined
+    }
   }
 }
 
@@ -263,6 +265,7 @@ export class Passage {
       user,
       database,
       databaseOid,
+      loginOid: identity.authenticatedUser.oid,
       clientAddress,
       clientPort,
       pid,
