@@ -164,6 +164,7 @@ test.each(['', '-c role=clerk'])(
 
 test('a session goes back to its role, not to a new one of that name', async () => {
   const script = [
+    'set alopex.max_staleness = 0',
     ' create role k',
     'set role k',
     ' alter role k rename to former',
@@ -175,7 +176,7 @@ test('a session goes back to its role, not to a new one of that name', async () 
     'reset role',
     ' drop role k, former',
   ]
-  expect(await play(primary, script)).toEqual(await play(postgres, script))
+  for (const server of [primary, replica]) expect(await play(server, script)).toEqual(await play(postgres, script))
 })
 
 test.each(

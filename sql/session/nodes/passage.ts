@@ -52,6 +52,7 @@ interface PassageHost extends Block {
   readonly tempNamespace: Oid
   readonly catalog: Catalog
   readonly server: { readonly catalogs: { catalog(database: Oid): Catalog } }
+  readonly allowedRoles: ReadonlyMap<string, Oid>
   readonly strings: Strings
   readonly identity: {
     readonly authenticatedUser: { readonly oid: Oid }
@@ -233,14 +234,19 @@ export class Passage {
 
   /** Statements that give another session the settings of this one. */
   get settings(): string {
-    const { settings, server, identity } = this.#host
+    const { settings, server, identity, allowedRoles } = this.#host
+    // A role's name may be another's by now.
+    const written = (name: string, value: string): string => {
+      const role = allowedRoles.get(`${name}=${value}`)
+      return role === undefined ? literal(value) : `pg_catalog.pg_get_userbyid(${role})`
+    }
     // What the login may not set was set by a role that it has taken on, and comes behind that.
     const needsRole = (name: string): boolean =>
       settingDefinition(name)?.context === 'superuser' &&
       !maySet(server.catalogs.catalog(NO_DATABASE), identity.authenticatedUser.oid, name)
     const calls = [...settings.ofSession()]
       .sort(([a], [b]) => Number(needsRole(a)) - Number(needsRole(b)))
-      .map(([name, value]) => `pg_catalog.set_config(${literal(name)}, ${literal(value)}, false)`)
+      .map(([name, value]) => `pg_catalog.set_config(${literal(name)}, ${written(name, value)}, false)`)
     return `reset session authorization; set role none; reset all${calls.length === 0 ? '' : `; select ${calls.join(', ')}`}`
   }
 
