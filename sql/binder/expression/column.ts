@@ -35,7 +35,7 @@ function mentionColumn(b: BindContext, scope: Scope, { fields, location }: Colum
 
 function findReference(b: BindContext, scope: Scope, node: ColumnRef): Expression {
   const { variables } = b
-  if (variables === undefined) return findColumnReference(b, scope, node)
+  if (variables === undefined || 'isColumn' in node) return findColumnReference(b, scope, node)
   const isStar = 'A_Star' in (node.fields?.at(-1) ?? {})
   const names = namesOf(isStar ? node.fields!.slice(0, -1) : node.fields)
   const rival = (): Expression | undefined => (isStar ? rowVariable(b, names) : variables.find(names, false))

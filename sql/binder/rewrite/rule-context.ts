@@ -25,6 +25,10 @@ export interface OwnQuery {
 }
 export const ownQuery = (bind: OwnQuery['bind']): Node => ({ OwnQuery: { bind } }) as unknown as Node
 
+/** A column that nobody has named in a text: it is never taken for a variable of PL/pgSQL. */
+export const column = (...names: string[]): Node =>
+  ({ ColumnRef: { fields: names.map((sval) => ({ String: { sval } })), isColumn: true } }) as Node
+
 /** What the plan depends on is still told to `b`. */
 const derived = (b: BindContext, changes: Partial<BindContext>): BindContext => ({
   ...b,

@@ -19,7 +19,7 @@ import { namesOf } from '../expression/typename.ts'
 import { type Item, raise, type Scope } from '../scope.ts'
 import { columnName } from '../select/column-name.ts'
 import { bindQuery, viewQuery } from '../select/select.ts'
-import { itself, ownQuery } from './rule-context.ts'
+import { column, itself, ownQuery } from './rule-context.ts'
 import { baseColumn, hasInstead, isReplaced, rulesOf, withBaseColumns } from './updatable.ts'
 import { relationOf, withOwnersPolicies } from './view-options.ts'
 
@@ -94,10 +94,7 @@ export function returnedBy(list: readonly Node[], alias: string, row: RelationRo
       throw notSupported('RETURNING all columns of another row than the changed one, where rules apply')
     return row.columns
       .filter(({ dropped }) => !dropped)
-      .map(({ name }) => {
-        const fields = [alias, name].map((sval) => ({ String: { sval } }))
-        return { ResTarget: { name, val: wrap({ ColumnRef: { fields } }) } }
-      })
+      .map(({ name }) => ({ ResTarget: { name, val: wrap(column(alias, name)) } }))
   })
 }
 

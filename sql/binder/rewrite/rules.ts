@@ -39,7 +39,7 @@ import { assignedValue, assignTo, partOf } from '../modify/assignment.ts'
 import type { Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
-import { checkedApart, itself, ownersContext, ownQuery, rewriting, unchecked } from './rule-context.ts'
+import { checkedApart, column, itself, ownersContext, ownQuery, rewriting, unchecked } from './rule-context.ts'
 import { rowOf, withNamesakes } from './rule-rows.ts'
 import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, withItems } from './rules-beneath.ts'
 import { rulesOf } from './updatable.ts'
@@ -229,7 +229,6 @@ function withOwnersQueries(context: BindContext, tree: unknown): unknown {
 // ── Parse trees ────────────────────────────────────────────────────────────────────────────────────────────────
 
 const string = (sval: string): Node => ({ String: { sval } })
-const column = (...names: string[]): Node => ({ ColumnRef: { fields: names.map(string) } })
 const target = (val: Node, name?: string): Node => ({ ResTarget: { val, ...(name === undefined ? {} : { name }) } })
 const star = (relation: string): Node => ({ ColumnRef: { fields: [string(relation), { A_Star: {} }] } })
 const both = (conditions: readonly (Node | undefined)[]): { whereClause?: Node } => {
@@ -275,6 +274,7 @@ const NOTHING: Node = { A_Const: { isnull: true } }
 class Happening {
   readonly #b: BindContext
   readonly #table: RelationRow
+  readonly #schema: string
   readonly #change: Change
   readonly #assign: Assign
   readonly #columns: readonly ColumnRow[]
@@ -282,6 +282,7 @@ class Happening {
   constructor(b: BindContext, table: RelationRow, change: Change, assign: Assign) {
     this.#b = b
     this.#table = table
+    this.#schema = b.catalog.namespace(table.namespace)!.name
     this.#change = change
     this.#assign = assign
     this.#columns = table.columns.filter((each) => !each.dropped)
@@ -362,7 +363,9 @@ class Happening {
       throw notSupported('WHERE CURRENT OF on a view or table with rules')
     // As in PostgreSQL, an action that asks nothing of the rows runs once when no condition does either.
     if (withFrom && named.size === 0 && where === undefined && sources === undefined) return { targetList: [] }
-    const from = withFrom ? { fromClause: [{ RangeVar: relation }, ...(sources ?? [])], ...both([where]) } : {}
+    // With its schema no WITH query can stand in for it, and as the last item no LATERAL one can read it.
+    const changed: Node = { RangeVar: { ...relation, schemaname: this.#schema } }
+    const from = withFrom ? { fromClause: [...(sources ?? []), changed], ...both([where]) } : {}
     if (event === 'delete') return { targetList: before, ...from }
     const list = ((body as UpdateStmt).targetList ?? []).flatMap((each) =>
       'ResTarget' in each ? [each.ResTarget] : [],
@@ -420,7 +423,7 @@ class Happening {
         TypeCast: {
           arg: { RowExpr: { args: this.#all(row.of), row_format: 'COERCE_EXPLICIT_CALL' } },
           typeName: {
-            names: [string(this.#b.catalog.namespace(this.#table.namespace)!.name), string(this.#table.name)],
+            names: [string(this.#schema), string(this.#table.name)],
             typemod: -1,
           },
         },
@@ -589,6 +592,7 @@ class Happening {
     const { relation } = this.#change.body
     const alias = relation!.alias?.aliasname ?? relation!.relname!
     const expressions = given.map((each) => ('ResTarget' in each ? each.ResTarget.val! : each))
+    const schema = relation!.alias === undefined ? this.#schema : undefined
     return returnedBy(wanted, alias, this.#table, (val) =>
       itself((b, scope) => {
         const values = bindWithStars(b, scope, expressions)
@@ -602,7 +606,8 @@ class Happening {
           ),
         )
         // Nothing else of what the action changes is for the statement to see.
-        return withItems(scope, [standIn(alias, this.#table, typed)], () => bindExpression(this.#b, scope, val))
+        const row = { ...standIn(alias, this.#table, typed), schema }
+        return withItems(scope, [row], () => bindExpression(this.#b, scope, val))
       }),
     )
   }

@@ -1,0 +1,25 @@
+-- OLD is a row of the relation that is changed, whatever else has its name.
+create role ann;
+create table t(id int primary key, own text, v int);
+insert into t values (1, 'ann', 1), (2, 'bob', 2), (3, 'ann', 3);
+create view w as select * from t where own = current_user;
+create rule u as on update to w do instead update t set v = new.v where id = old.id returning t.*;
+create rule d as on delete to w do instead delete from t where id = old.id;
+grant all on w to ann;
+set role ann;
+with w as (select 2 as id, 'bob'::text as own, 0 as v) update w set v = 7 where id <= 2 returning *;
+with w as (select 2 as id, 'bob'::text as own, 0 as v) delete from w where id = 2;
+with w as (select 1 as id) update w set v = 8 where id in (select id from w) returning *;
+update public.w set v = 9 where public.w.id = 1 returning public.w.v;
+update w set v = n from (values (3, 30)) s(k, n), lateral (select k as j) l where id = j returning v;
+do $$ declare w record; begin select 2 as id, 'bob' as own, 0 as v into w; update w set v = 10 where own = 'ann' and v = 9; end $$;
+do $$ #variable_conflict use_variable declare w record; begin select 2 as id, 'bob' as own, 0 as v into w; update w set v = 31 where v = 30 returning * into w; raise notice '%', w; end $$;
+reset role;
+select * from t order by id;
+create temp table own(a int);
+insert into own values (1);
+create rule u as on update to own do also insert into t values (old.a + 10, 'log', new.a);
+update own set a = 2;
+select * from t where own = 'log';
+drop owned by ann;
+drop role ann;
