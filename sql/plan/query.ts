@@ -74,6 +74,8 @@ export type Relation = {
       readonly partition?: Oid
       /** Written through a view: whose policies hold, its owner's; absent: those of whoever runs the statement. */
       readonly policiesOf?: Oid
+      /** Read for a rule's action as the rows that an UPDATE meets: that command's policies hold too. */
+      readonly isToUpdate?: true
     }
   | { readonly kind: 'subquery'; readonly query: Query /** A view's expansion. */; readonly viewOid?: Oid }
   | { readonly kind: 'function'; readonly calls: readonly FunctionSource[]; readonly ordinality: boolean }

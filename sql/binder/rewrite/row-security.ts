@@ -84,7 +84,7 @@ class Security {
       const commands =
         modify?.relation === at
           ? commandsOf(query, modify, at)
-          : (['r', ...(isLocked(query, at) ? ['w'] : [])] as const)
+          : (['r', ...(relation.isToUpdate || isLocked(query, at) ? ['w'] : [])] as const)
       for (const command of commands.toReversed()) {
         const condition = rules.visible(command as PolicyCommand, bind)
         from = from.map((item) => guarded(item, at, condition))

@@ -298,7 +298,12 @@ class Happening {
     const { event, body } = this.#change
     const named = namedIn(reader)
     const select = event === 'insert' ? this.#inserted(body as InsertStmt, named) : this.#changed(true, named)
-    const subquery = ownQuery((parent) => bindQuery(this.#b, parent, { SelectStmt: { ...plainSelect, ...select } }))
+    const subquery = ownQuery((parent) => {
+      const query = bindQuery(this.#b, parent, { SelectStmt: { ...plainSelect, ...select } })
+      const changed = query.relations.at(-1)
+      if (event !== 'update' || changed?.kind !== 'table') return query
+      return { ...query, relations: query.relations.with(-1, { ...changed, isToUpdate: true }) }
+    })
     const names = event === 'insert' ? { colnames: this.#columns.map(({ name }) => string(`new.${name}`)) } : {}
     return { RangeSubselect: { subquery, alias: { aliasname: EVENT, ...names } } }
   }

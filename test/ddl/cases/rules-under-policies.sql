@@ -1,0 +1,21 @@
+-- A rule for UPDATE meets only the rows that the role may update.
+create role ann;
+create table t(id int primary key, own text, v int);
+insert into t values (1, 'ann', 1), (2, 'bob', 2);
+create table log(id int, v int);
+alter table t enable row level security;
+create policy sees on t for select using (true);
+create policy changes on t for update using (own = current_user);
+grant all on t to ann;
+create rule r as on update to t do also insert into log values (old.id, new.v);
+set role ann;
+update t set v = 10;
+update t set v = other.v + 20 from t other where other.id = 2;
+reset role;
+create or replace rule r as on update to t do instead insert into log values (old.id, new.v);
+set role ann;
+update t set v = 30 where id > 0;
+reset role;
+select * from log order by v, id;
+drop owned by ann;
+drop role ann;
