@@ -171,6 +171,8 @@ function change(
   if (usable === '') return
   const before = acl
   for (const grantee of grantees) {
+    if (node.is_grant === true && node.grant_option === true && grantor !== target.owner)
+      refuseCircle(ddl, target.owner, [...acl, ...(whole?.acl ?? [])], grantee, grantor, usable)
     if (node.is_grant === true) acl = grantAcl(acl, grantee, grantor, usable, node.grant_option === true)
     else
       acl = revoke(
@@ -185,6 +187,17 @@ function change(
   }
   if (acl === before && target.acl !== undefined) return
   target.put(acl)
+}
+
+/** Grant options that rest on each other would outlast the owner's REVOKE … CASCADE (PostgreSQL's check_circularity). */
+function refuseCircle(ddl: Ddl, owner: Oid, acl: readonly string[], grantee: Oid, grantor: Oid, letters: string): void {
+  const groups = new Set([...memberships(ddl.editor, grantee, true)].filter((role) => role !== grantee))
+  const own = [...letters].filter((letter) => !aclAllows(acl, groups, letter, true))
+  let without = acl
+  for (const item of acl.map(parseAclItem))
+    if (item.grantee === grantee) without = revoke(owner, without, grantee, item.grantor, own.join(''), true, true)
+  if (own.some((letter) => !aclAllows(without, memberships(ddl.editor, grantor, true), letter, true)))
+    throw sqlError('0LP01', 'grant options cannot be granted back to your own grantor')
 }
 
 /** REVOKE: what the grantee has granted on with a right it no longer may goes too, or nothing goes. */

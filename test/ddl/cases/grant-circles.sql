@@ -1,0 +1,34 @@
+-- No grant option rests on itself: what the owner takes back is gone.
+create role ann;
+create role bob;
+create role team;
+create table t(a int);
+grant select, update(a) on t to ann with grant option;
+set role ann;
+grant select on t to ann with grant option;
+grant update(a) on t to ann with grant option;
+grant select on t to bob with grant option;
+grant select on t to bob with grant option;
+set role bob;
+grant select on t to ann with grant option;
+grant select on t to ann;
+reset role;
+revoke all on t from ann cascade;
+select has_table_privilege('ann', 't', 'select'), has_table_privilege('bob', 't', 'select'), has_column_privilege('ann', 't', 'a', 'update');
+-- Each has it from elsewhere.
+grant select on t to ann, bob with grant option;
+set role ann;
+grant select on t to bob with grant option;
+set role bob;
+grant select on t to ann with grant option;
+reset role;
+create table u(a int);
+grant team to ann;
+grant select on u to ann, team with grant option;
+set role ann;
+grant select on u to bob with grant option;
+set role bob;
+grant select on u to ann with grant option;
+reset role;
+drop table t, u;
+drop role ann, bob, team;
