@@ -6,7 +6,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Query, Relation } from '../../plan/query.ts'
-import { mapTree } from '../../plan/walk.ts'
+import { mapTree, nodesOf } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 
@@ -61,9 +61,9 @@ export function withOwnersPolicies(view: RelationRow, query: Query): Query {
 const FIRST_USER_OID = 16384
 
 /**
- * SELECT on the tables and views that a view names, for its owner or its invoker; then the same of the views among them. A
- * view for its invoker asks the one who runs the statement wherever it stands, inside another's view too. `besides`: the
- * relation of the query that is asked for elsewhere.
+ * SELECT on the tables and views that a view names, and UPDATE on those that it locks, for its owner or its invoker; then the same of
+ * the views among them. A view for its invoker asks the one who runs the statement wherever it stands, inside another's view too.
+ * `besides`: the relation of the query that is asked for elsewhere.
  */
 export const wantInside = (b: BindContext, view: RelationRow, query: Query, besides?: Relation): void =>
   wantReads(b, viewRole(view), view.owner, query, besides)
@@ -72,6 +72,7 @@ export const wantInside = (b: BindContext, view: RelationRow, query: Query, besi
 export function wantReads(b: BindContext, role: Oid | undefined, author: Oid, query: Query, besides?: Relation): void {
   const nested: (readonly [RelationRow, Query])[] = []
   const wanted = new Set<Oid>()
+  const locked = new Set<Oid>()
   const visit = (tree: unknown): void => {
     if (typeof tree !== 'object' || tree === null || tree === besides) return
     if (Array.isArray(tree)) {
@@ -83,16 +84,24 @@ export function wantReads(b: BindContext, role: Oid | undefined, author: Oid, qu
     if (relation !== undefined) wanted.add(relation)
     if ('viewOid' in tree && relation !== undefined) {
       const below = b.catalog.relation(relation)
-      if (below !== undefined && below.oid >= FIRST_USER_OID)
-        nested.push([below, (tree as unknown as { query: Query }).query])
+      const inner = (tree as unknown as { query: Query }).query
+      if (below !== undefined && below.oid >= FIRST_USER_OID) nested.push([below, inner])
+      if (locksIn(inner) > 0 && locksIn(inner) > locksIn(below?.view)) locked.add(relation)
       return
     }
+    const { rowLocks = [], relations } = tree as Partial<Query>
+    for (const lock of rowLocks) locked.add(relationOf(relations![lock.relation]!)!)
     for (const value of Object.values(tree)) visit(value)
   }
   visit(query)
-  for (const relation of wanted) b.viewAccesses.push({ role, author, relation, letters: 'r', query })
+  for (const relation of wanted)
+    b.viewAccesses.push({ role, author, relation, letters: locked.has(relation) ? 'rw' : 'r', query })
   for (const [below, inner] of nested) wantInside(b, below, inner)
 }
+
+/** A view that is locked from outside has more of them than its definition. */
+const locksIn = (tree: unknown): number =>
+  nodesOf(tree).reduce((sum, node) => sum + ('command' in node ? node.rowLocks.length : 0), 0)
 
 /** The table or view that an entry of a query's relations stands for. */
 export function relationOf(entry: object): Oid | undefined {
