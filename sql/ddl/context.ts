@@ -17,7 +17,15 @@ import { DESCRIBE_FUNCTIONS } from '../catalog/functions/functions-describe.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { namespaceNamed } from '../catalog/names.ts'
 import type { ACL_RIGHTS } from '../catalog/privileges/acl.ts'
-import { allows, memberships, ownedBy, refuseRestricted, securable } from '../catalog/privileges/privileges.ts'
+import {
+  allows,
+  mayUseSchema,
+  memberships,
+  ownedBy,
+  refuseRestricted,
+  schemaDenied,
+  securable,
+} from '../catalog/privileges/privileges.ts'
 import { Busy, type Editor } from '../catalog/store/editor.ts'
 import type { Backend } from '../session/backend.ts'
 import type { Novelty } from '../session/nodes/cluster.ts'
@@ -436,6 +444,11 @@ export function hasRight(ddl: Ddl, kind: keyof typeof ACL_RIGHTS, object: Oid, l
     return letter === 'U' || hasRight(ddl, 'database', ddl.editor.databaseOid, 'T')
   const found = securable(ddl.editor, kind, object)
   return found !== undefined && allows(ddl.editor, roleOf(ddl), found, letter)
+}
+/** For a statement that names a relation by a privilege on it. */
+export function requireInReach({ session }: Pick<Ddl, 'session'>, { namespace }: RelationRow): void {
+  if (!mayUseSchema(session.catalog, session.userOid, namespace))
+    throw sqlError('42501', schemaDenied(session.catalog, namespace))
 }
 export function requireRight(
   ddl: Ddl,

@@ -21,6 +21,7 @@ import {
   noRelation,
   notice,
   openRelation,
+  requireInReach,
   requireRight,
   roleOf,
   update,
@@ -371,7 +372,7 @@ async function addForeignKey(ddl: Ddl, tableOid: Oid, node: Constraint, adding: 
 
 async function referencedTable(ddl: Ddl, name: RangeVar, self: Oid): Promise<RelationRow> {
   if (lookUpRelation(ddl, name)?.oid === self) return current(ddl, self)
-  const row = await openRelation(ddl, name, 'share-row-exclusive')
+  const row = await openRelation(ddl, name, 'share-row-exclusive', requireInReach)
   if (row === undefined) throw noRelation(ddl, name)
   return row
 }

@@ -11,7 +11,7 @@ import type { Backend } from '../../session/backend.ts'
 import { requireBlock } from '../../session/control.ts'
 import { define } from '../../session/utility.ts'
 import { sqlError } from '../../types/error.ts'
-import { KIND_WORDS, noRelation } from '../context.ts'
+import { KIND_WORDS, noRelation, requireInReach } from '../context.ts'
 
 export function registerLockTable(): void {
   define('LockStmt', async (session, node, call) => {
@@ -28,6 +28,7 @@ export function registerLockTable(): void {
         throw sqlError('42809', `cannot lock relation "${table.name}"`, {
           detail: `This operation is not supported for ${table.kind === 'i' ? 'indexes' : `${KIND_WORDS[table.kind]}s`}.`,
         })
+      requireInReach({ session }, table)
       requireMayLock(request, table, session.userOid)
       await lock(request, table, name.inh !== true)
       // Another table may have the name since.

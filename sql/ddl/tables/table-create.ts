@@ -25,6 +25,7 @@ import {
   notice,
   openRelation,
   relationNamespace,
+  requireInReach,
   requireRight,
   roleOf,
   update,
@@ -281,7 +282,7 @@ async function like(
   add: (draft: ColumnDraft) => void,
 ): Promise<Liked> {
   const name = clause.relation!
-  const from = await openRelation(ddl, name, 'access-share')
+  const from = await openRelation(ddl, name, 'access-share', requireInReach)
   if (from === undefined) {
     const { code, message } = noRelation(ddl, name)
     throw errorAt(binder(ddl), code, message, name.location)

@@ -29,6 +29,7 @@ import {
   noRelation,
   noSchema,
   openRelation,
+  requireInReach,
   requireOpen,
   requireRelationOwner,
   requireRight,
@@ -57,7 +58,7 @@ export function registerTriggers(): void {
 }
 
 async function createTrigger(ddl: Ddl, node: CreateTrigStmt): Promise<string> {
-  const table = await requireOpen(ddl, node.relation!, 'share-row-exclusive')
+  const table = await requireOpen(ddl, node.relation!, 'share-row-exclusive', requireInReach)
   const timing = timingOf(node)
   checkRelation(node, table, timing)
   const from = node.constrrel === undefined ? undefined : await openRelation(ddl, node.constrrel, 'access-share')

@@ -13,6 +13,7 @@ import {
   KIND_WORDS,
   lockRelation,
   notice,
+  requireInReach,
   requireOpen,
   requireOwner,
   requireRight,
@@ -27,7 +28,7 @@ export function registerTruncate(): void {
     const tables = new Map<Oid, RelationRow>()
     for (const each of node.relations ?? []) {
       if (!('RangeVar' in each)) continue
-      const row = await requireOpen(ddl, each.RangeVar, 'access-exclusive', check)
+      const row = await requireOpen(ddl, each.RangeVar, 'access-exclusive', checkNamed)
       tables.set(row.oid, row)
       if (each.RangeVar.inh === true) await addChildren(ddl, row, tables)
       else if (row.partitioning !== undefined)
@@ -81,6 +82,11 @@ async function addChildren(ddl: Ddl, table: RelationRow, tables: Map<Oid, Relati
     tables.set(child.oid, child)
     await addChildren(ddl, child, tables)
   }
+}
+
+function checkNamed(ddl: Ddl, row: RelationRow): void {
+  requireInReach(ddl, row)
+  check(ddl, row)
 }
 
 function check(ddl: Ddl, row: RelationRow): void {

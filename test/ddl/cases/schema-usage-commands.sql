@@ -1,0 +1,25 @@
+-- Without USAGE on its schema, no privilege on a table is of use.
+create role ann;
+grant create on schema public to ann;
+create table open(a int primary key);
+create schema closed;
+create table closed.t(a int primary key references open);
+grant all on open, closed.t to ann;
+set role ann;
+truncate closed.t;
+do $$ begin lock closed.t; exception when insufficient_privilege then raise notice '%', sqlerrm; end $$;
+create table copied(like closed.t);
+create table child(a int references closed.t);
+create trigger quiet before update on closed.t for each row execute function suppress_redundant_updates_trigger();
+truncate open cascade;
+reset role;
+grant usage on schema closed to ann;
+set role ann;
+truncate closed.t;
+do $$ begin lock closed.t; end $$;
+create table copied(like closed.t);
+create table child(a int references closed.t);
+create trigger quiet before update on closed.t for each row execute function suppress_redundant_updates_trigger();
+reset role;
+drop owned by ann;
+drop role ann;
