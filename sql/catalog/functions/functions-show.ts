@@ -32,7 +32,7 @@ import { boundText } from '../print/partition-text.ts'
 import { bodyText, isStandard } from '../print/routine-text.ts'
 import { ruleText } from '../print/rule-text.ts'
 import { triggerText } from '../print/trigger-text.ts'
-import { hasPolicies } from '../privileges/privileges.ts'
+import { allows, hasPolicies, securable } from '../privileges/privileges.ts'
 import { type CatalogCallContext, contextOf, definition, fromCatalog } from './call-context.ts'
 import { ALL_CHANGES, CHANGES, changesOf } from './updatable.ts'
 
@@ -323,7 +323,17 @@ function databaseNamed(c: CatalogCallContext, name: string): Oid {
   return row.oid
 }
 
+/** Any one of these privileges will do. */
+function requireOnSequence(c: CatalogCallContext, wanted: number, letters: string): void {
+  const row = relationOf(c, wanted)
+  if (row?.sequence === undefined) return
+  const object = securable(c.catalog, 'sequence', row.oid)!
+  if (![...letters].some((letter) => allows(c.catalog, c.userOid, object, letter)))
+    throw sqlError('42501', `permission denied for sequence ${row.name}`)
+}
+
 function sequenceParameters(c: CatalogCallContext, wanted: number): Value {
+  requireOnSequence(c, wanted, 'rwU')
   const row = relationOf(c, wanted)
   if (row?.sequence === undefined) throw sqlError('42809', `"${row?.name ?? wanted}" is not a sequence`)
   const s = row.sequence
@@ -501,7 +511,10 @@ export const SHOW_FUNCTIONS: FunctionTable = {
       ? null
       : row.storageId || row.oid
   }),
-  pg_sequence_last_value: fromCatalog((c, wanted: number) => c.sequenceLastValue(oid(wanted))),
+  pg_sequence_last_value: fromCatalog((c, wanted: number) => {
+    requireOnSequence(c, wanted, 'rU')
+    return c.sequenceLastValue(oid(wanted))
+  }),
   pg_sequence_parameters: fromCatalog(sequenceParameters),
   pg_my_temp_schema: fromCatalog((c) => c.tempNamespace),
   pg_is_other_temp_schema: fromCatalog(

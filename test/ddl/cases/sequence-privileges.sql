@@ -1,0 +1,21 @@
+-- The functions behind the views of sequences ask for privileges themselves.
+create role ann;
+create sequence s;
+select nextval('s');
+set role ann;
+select pg_sequence_last_value('s');
+select pg_sequence_parameters('s'::regclass);
+select sequencename, last_value from pg_sequences;
+select sequence_name from information_schema.sequences;
+reset role;
+grant update on s to ann;
+set role ann;
+select pg_sequence_last_value('s');
+select pg_sequence_parameters('s'::regclass);
+reset role;
+grant usage on s to ann;
+set role ann;
+select pg_sequence_last_value('s');
+reset role;
+drop sequence s;
+drop role ann;
