@@ -222,7 +222,7 @@ export interface Modify {
   readonly insertColumns: readonly number[]
   readonly overriding: 'none' | 'user' | 'system'
   /** INSERT … DEFAULT VALUES has no from and no targets. UPDATE: attribute number and new value. */
-  readonly assignments: readonly { readonly column: number; readonly value: Expression }[]
+  readonly assignments: readonly Assignment[]
   readonly onConflict: OnConflict | undefined
   readonly returning: readonly Target[]
   /** Views' WITH CHECK OPTION: what new rows must satisfy (vars of the target). */
@@ -231,6 +231,13 @@ export interface Modify {
   readonly policies?: readonly PolicyCheck[]
   /** MERGE: the WHEN clauses, in their order. FROM is one join of the target with the source. */
   readonly merge?: readonly MergeAction[]
+}
+
+export interface Assignment {
+  readonly column: number
+  readonly value: Expression
+  /** Of parts of the column, which is read only to keep the rest: that needs no SELECT. */
+  readonly onlyKeeps?: true
 }
 
 /** Asked of: rows to insert, what an update makes of rows, rows that ON CONFLICT or MERGE comes upon to change them. */

@@ -5,6 +5,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ViewAccess } from '../binder/binder.ts'
+import { readFor } from '../binder/modify/assignment.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog/catalog.ts'
 import { grantableColumn } from '../catalog/privileges/column-grants.ts'
 import {
@@ -16,7 +17,8 @@ import {
   schemaDenied,
   securable,
 } from '../catalog/privileges/privileges.ts'
-import type { Query } from '../plan/query.ts'
+import type { Assignment, Query } from '../plan/query.ts'
+import { nodesOf } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 
 export type { ViewAccess } from '../binder/binder.ts'
@@ -114,7 +116,7 @@ function usesOf(query: Query, table: Oid, catalog: Catalog): TableUse[] {
       return
     }
     if (!('command' in node && 'relations' in node)) {
-      for (const value of Object.values(node)) visit(value, uses)
+      for (const value of 'onlyKeeps' in node ? [readFor(node as Assignment)] : Object.values(node)) visit(value, uses)
       return
     }
     const inner = node as unknown as Query
@@ -139,9 +141,12 @@ function useOf(query: Query, relation: number, catalog: Catalog): TableUse {
     return { selected: new Set(), inserted: undefined, updated: locked ? new Set() : undefined, isTarget: false }
   }
   const { onConflict } = modify
-  const arbiters = (onConflict?.indexes ?? []).flatMap((index) =>
-    (catalog.relation(index)?.index?.keys ?? []).map((key) => key.column),
-  )
+  const arbiters = (onConflict?.indexes ?? []).flatMap((each) => {
+    const index = catalog.relation(each)?.index
+    // An exclusion constraint is named without its expressions.
+    const computed = nodesOf(index?.unique === true ? [index.keys, index.predicate] : [])
+    return [...(index?.keys ?? []), ...computed.filter((node) => node.kind === 'var')].map(({ column }) => column)
+  })
   const merge = modify.merge ?? []
   const assigned =
     onConflict?.kind === 'update'

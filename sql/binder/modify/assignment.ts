@@ -5,6 +5,8 @@ import { SYSTEM_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
+import type { Assignment } from '../../plan/query.ts'
+import { replaceVars } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { type BindContext, baseType, errorAt, mention, placeOf, typeName } from '../context.ts'
@@ -187,13 +189,9 @@ export function bindPart(
 export const bindOrDefault = (b: BindContext, scope: Scope, node: Node): Expression =>
   'SetToDefault' in node ? { kind: 'default', type: OID.unknown, typmod: -1 } : bindExpression(b, scope, node)
 
-export function bindAssignments(
-  b: BindContext,
-  scope: Scope,
-  row: RelationRow,
-  nodes: readonly Node[],
-): { column: number; value: Expression }[] {
+export function bindAssignments(b: BindContext, scope: Scope, row: RelationRow, nodes: readonly Node[]): Assignment[] {
   const values = new Map<number, Expression>()
+  const kept = new Map<number, Expression>()
   for (const [position, node] of nodes.entries()) {
     if (!('ResTarget' in node)) throw notSupported('this assignment')
     const { name, val, indirection, location } = node.ResTarget
@@ -227,14 +225,28 @@ export function bindAssignments(
         type,
         typmod,
       }
+      if (!values.has(number)) kept.set(number, before)
       values.set(number, part.assign(before, assignTo(b, part.column, value, location, part)))
       continue
     }
     if (values.has(column.number)) throw errorAt(b, '42601', `multiple assignments to same column "${column.name}"`)
     values.set(column.number, assignTo(b, withOwnDefault(b, row, column), value, locationOf(val!)))
   }
-  return [...values].map(([column, value]) => ({ column, value }))
+  return [...values].map(([column, value]) => {
+    const rest = kept.get(column)
+    const onlyKeeps = rest !== undefined && withoutColumn(value, column, rest) === value
+    return onlyKeeps ? { column, value, onlyKeeps } : { column, value }
+  })
 }
+
+/** What the statement itself reads for an assignment. */
+export const readFor = ({ column, value, onlyKeeps }: Assignment): Expression =>
+  onlyKeeps ? withoutColumn(value, column) : value
+
+const withoutColumn = (e: Expression, column: number, besides?: Expression): Expression =>
+  replaceVars(e, (relation, at, read) =>
+    relation === 0 && at === column && read !== besides ? nullOf(read) : undefined,
+  )
 
 /** SET … = DEFAULT in a view means the view's default: unlike INSERT, it never falls back on the table's. */
 function withOwnDefault(b: BindContext, row: RelationRow, column: ColumnRow): ColumnRow {

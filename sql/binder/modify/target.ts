@@ -1,13 +1,14 @@
 /** What all statements that change rows share: the table or view that they change, whether they read it too, and RETURNING. */
 import type { InsertStmt, Node, ReturningClause } from '@pgsql/types'
 import type { RelationRow } from '../../catalog/catalog.ts'
-import type { Query, Target } from '../../plan/query.ts'
+import type { Assignment, Query, Target } from '../../plan/query.ts'
 import { notSupported } from '../../types/error.ts'
 import { type BindContext, errorAt, ownersPolicies } from '../context.ts'
 import { withBaseColumns } from '../rewrite/updatable.ts'
 import { itemOf, type Scope, within } from '../scope.ts'
 import { columnsOf, type FromBinders, requireRelation } from '../select/from.ts'
 import { bindQuery, TargetList, viewQuery } from '../select/select.ts'
+import { readFor } from './assignment.ts'
 
 /** Whether something reads the rows that are there, inside subqueries too: it needs SELECT on the target as well. */
 export function readsTarget(tree: unknown, depth = 0, target = 0): boolean {
@@ -16,6 +17,7 @@ export function readsTarget(tree: unknown, depth = 0, target = 0): boolean {
   if (Object.getPrototypeOf(tree) !== Object.prototype) return false
   const { kind, level, relation } = tree as Record<string, unknown>
   if (kind === 'var') return level === depth && relation === target
+  if ('onlyKeeps' in tree) return readsTarget(readFor(tree as Assignment), depth, target)
   const inside = 'command' in tree && 'relations' in tree ? depth + 1 : depth
   return Object.values(tree).some((value) => readsTarget(value, inside, target))
 }
