@@ -131,7 +131,7 @@ function rewrite(
     const condition = conditionOf(b, table, rule)
     const when = condition && (withOwnersQueries(context, happening.put(condition)) as Node)
     if (rule.instead && when === undefined) isReplaced = true
-    if (rule.instead && when !== undefined) unless.push(when)
+    if (rule.instead && when !== undefined) unless.push(inContext(context, when))
     for (const action of rule.actions.map((text) => withNamesakes(context, table, statementOf(text))))
       made.push({ ...happening.action(action, when), context, instead: rule.instead, isShown: 'SelectStmt' in action })
   }
@@ -217,6 +217,13 @@ function conditionOf(b: BindContext, table: RelationRow, rule: RuleRow): Node | 
   const target = 'SelectStmt' in select ? select.SelectStmt.targetList?.[0] : undefined
   return target !== undefined && 'ResTarget' in target ? target.ResTarget.val : undefined
 }
+
+/** A condition keeps its meaning in the statement itself, whatever that one's search path and schemas are. */
+const inContext = (context: BindContext, when: Node): Node =>
+  Object.assign(
+    itself((_, scope) => bindExpression(context, scope, when)),
+    { written: when },
+  )
 
 /** Subqueries of a condition are the rule's, also where it comes to stand in the statement itself. They stay to be seen, for `namedIn`. */
 function withOwnersQueries(context: BindContext, tree: unknown): unknown {

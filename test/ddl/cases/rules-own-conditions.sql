@@ -1,0 +1,25 @@
+-- The condition of an INSTEAD rule means the same whoever meets it.
+create role ann;
+create schema mine authorization ann;
+create schema closed;
+create function closed.is_kept(int) returns boolean return $1 = 2;
+create table t(id int primary key, locked int, v int);
+insert into t values (1, 1, 0), (2, 2, 0), (3, 0, 0);
+create rule i as on insert to t where abs(new.locked) > 0 do instead nothing;
+create rule u as on update to t where old.locked = 1 do instead nothing;
+create rule d as on delete to t where closed.is_kept(old.locked) do instead nothing;
+grant all on t to ann;
+set role ann;
+create function mine.never(int, int) returns boolean return false;
+create operator mine.= (function = mine.never, leftarg = int, rightarg = int);
+create function mine.abs(int) returns int return 0;
+set search_path = mine, pg_catalog, public;
+insert into t values (4, 1, 0), (5, 0, 0);
+update t set v = 1;
+reset search_path;
+select * from t order by id;
+delete from t;
+select * from t order by id;
+reset role;
+drop owned by ann;
+drop role ann;
