@@ -10,9 +10,11 @@ import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { NO_RELATION, type Query } from '../../plan/query.ts'
 import { baseOf } from '../../plan/updatable.ts'
-import { replaceVars } from '../../plan/walk.ts'
+import { nodesOf, replaceVars, some } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
-import type { BindContext } from '../context.ts'
+import { type BindContext, baseType } from '../context.ts'
+import { coerceToBoolean } from '../expression/coerce.ts'
+import { BOOL } from '../expression/constant.ts'
 import { bindExpression } from '../expression/expression.ts'
 import { starOf } from '../expression/star.ts'
 import { namesOf } from '../expression/typename.ts'
@@ -21,10 +23,11 @@ import { columnName } from '../select/column-name.ts'
 import { bindQuery, viewQuery } from '../select/select.ts'
 import { column, itself, ownQuery } from './rule-context.ts'
 import { baseColumn, hasInstead, isReplaced, rulesOf, withBaseColumns } from './updatable.ts'
-import { relationOf, withOwnersPolicies } from './view-options.ts'
+import { isBarrier, relationOf, withOwnersPolicies } from './view-options.ts'
 
 type Event = RuleRow['event']
-type Body = InsertStmt & UpdateStmt & { usingClause?: Node[] }
+/** `isGuarded`: it has come through a security barrier. */
+type Body = InsertStmt & UpdateStmt & { usingClause?: Node[]; isGuarded?: boolean }
 
 const BASE = '*base*'
 
@@ -183,17 +186,33 @@ export function movedBeneath(b: BindContext, view: RelationRow, event: Event, bo
     return { ...moved, cols: listed.map(renamed) }
   }
   if (event === 'update') moved.targetList = body.targetList!.map(renamed)
-  const args = body.whereClause === undefined ? [] : [seen(body.whereClause)]
-  if (source.where !== undefined)
-    args.unshift(
-      itself((_, scope) => {
-        const { item, level } = findBase(scope)
-        return raise(over(item, source.where!), level)
-      }),
-    )
-  if (args.length > 0) moved.whereClause = args.length === 1 ? args[0]! : { BoolExpr: { boolop: 'AND_EXPR', args } }
+  moved.isGuarded = body.isGuarded === true || isBarrier(view)
+  const given = body.whereClause && seen(body.whereClause)
+  if (source.where === undefined) return given === undefined ? moved : { ...moved, whereClause: given }
+  moved.whereClause = itself((context, scope) => {
+    const { item, level } = findBase(scope)
+    const own = raise(over(item, source.where!), level)
+    if (given === undefined) return own
+    const others = coerceToBoolean(context, bindExpression(context, scope, given), 'WHERE')
+    return { kind: 'and', args: [own, moved.isGuarded ? askedAfter(b, own, others) : others], ...BOOL }
+  })
   return moved
 }
+
+/** What could tell of a row that the guard hides is asked only where that holds. The rest stays open to indexes and joins. */
+function askedAfter(b: BindContext, guard: Expression, e: Expression): Expression {
+  if (e.kind === 'and') return { ...e, args: e.args.map((arg) => askedAfter(b, guard, arg)) }
+  const mayTell = (node: Expression): boolean =>
+    node.kind === 'call' || node.kind === 'any-array'
+      ? b.catalog.function(node.function)?.leakproof !== true
+      : node.kind === 'relabel'
+        ? baseType(b, node.type) !== node.type
+        : !SILENT.has(node.kind)
+  if (!some(e, (node) => mayTell(node) && nodesOf(node).some(({ kind }) => kind === 'var'))) return e
+  const otherwise: Expression = { kind: 'const', value: false, ...BOOL }
+  return { kind: 'case', arg: undefined, whens: [{ when: guard, then: e }], otherwise, ...BOOL }
+}
+const SILENT: ReadonlySet<Expression['kind']> = new Set(['var', 'and', 'or', 'not', 'is-null', 'boolean-test'])
 
 function findBase(scope: Scope, level = 0): { readonly holder: Scope; readonly item: Item; readonly level: number } {
   const item = scope.items.find(({ alias }) => alias === BASE)
