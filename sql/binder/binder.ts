@@ -22,7 +22,7 @@ import { bindMerge } from './modify/merge.ts'
 import { bindDelete, bindUpdate } from './modify/update-delete.ts'
 import type { OwnQuery } from './rewrite/rule-context.ts'
 import { type Assign, withRules } from './rewrite/rules.ts'
-import { readThrough } from './rewrite/view-options.ts'
+import { readThrough, withPresentBarriers } from './rewrite/view-options.ts'
 import { type Clause, createScope, itemOf, type Scope } from './scope.ts'
 import { columnsOf } from './select/from.ts'
 import { bindQuery, provideQueryBinders } from './select/select.ts'
@@ -86,7 +86,7 @@ const systemViews = new Map<number, { readonly query: Query; readonly used: Read
 function bindView(b: BindContext, view: RelationRow): Query {
   if (view.view === undefined) throw sqlError('42809', `"${view.name}" is not a view`)
   if ('query' in view.view) {
-    const query = withPresentColumns(b.catalog, view.view.query)
+    const query = withPresentBarriers(b, withPresentColumns(b.catalog, view.view.query))
     noteRelations(b, query)
     return query
   }

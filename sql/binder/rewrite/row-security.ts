@@ -20,7 +20,7 @@ import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
 import { readsTarget } from '../modify/target.ts'
 import { guarded } from './guards.ts'
-import { viewRole, wantReads } from './view-options.ts'
+import { viewRole, wantReads, withPresentBarriers } from './view-options.ts'
 
 export interface Reader {
   readonly role: Oid
@@ -103,7 +103,7 @@ class Security {
   #bound(e: Expression, table: RelationRow, at: number, place: Place): Expression {
     if (place.inside.includes(table.oid))
       throw sqlError('42P17', `infinite recursion detected in policy for relation "${table.name}"`)
-    const present = presentExpression(this.#b.catalog, e)
+    const present = withPresentBarriers(this.#b, presentExpression(this.#b.catalog, e))
     const role = place.role === this.#reader.role ? undefined : place.role
     wantReads(this.#b, role, table.owner, { ...EMPTY_QUERY, where: present })
     const own = this.visit(present, { role: place.role, inside: [...place.inside, table.oid] })

@@ -24,16 +24,17 @@ export const viewRole = (view: RelationRow | undefined): Oid | undefined =>
 /** The query of a view that is read: its privileges noted, its conditions kept before those around it. */
 export function readThrough(b: BindContext, view: RelationRow, query: Query): Query {
   // PostgreSQL's own views read what they please.
-  if (view.oid < FIRST_USER_OID) return fenced(view, query)
-  wantInside(b, view, query)
-  // One that it reads may have become a barrier since.
-  const whole = mapTree(query, (node) => {
+  if (view.oid >= FIRST_USER_OID) wantInside(b, view, query)
+  return fenced(view, query)
+}
+
+/** A stored view or policy: a view that it reads may have become a barrier since. */
+export const withPresentBarriers = <T>(b: BindContext, tree: T): T =>
+  mapTree(tree, (node) => {
     if (!('viewOid' in node) || node.viewOid === undefined) return node
     const inner = fenced(b.catalog.relation(node.viewOid), node.query)
     return inner === node.query ? node : { ...node, query: inner }
   })
-  return fenced(view, whole)
-}
 
 export const isBarrier = (view: RelationRow | undefined): boolean => isSet(view, 'security_barrier')
 

@@ -1,0 +1,24 @@
+-- A view that becomes a security barrier is one for what has read it before.
+create table t(id int primary key, own text, v text);
+insert into t values (1, 'ann', '1'), (2, 'bob', 'secret');
+create table members(own text);
+insert into members values ('ann');
+create view late as select * from t where (select count(*) from members m where m.own = t.own) > 0;
+create view above as select * from late where v::int > 0;
+create table o(k int primary key);
+insert into o values (1), (2);
+create view chosen as select * from o where k in (select id from late where v::int > 0) with check option;
+create policy p on o using (k in (select id from late where v::int > 0));
+alter table o enable row level security;
+create role ann;
+grant select on o, late to ann;
+alter view late set (security_barrier);
+select * from chosen;
+update chosen set k = k returning k;
+update above set id = id returning id;
+insert into chosen values (1) on conflict (k) do update set k = 1;
+set role ann;
+select * from o;
+reset role;
+drop owned by ann;
+drop role ann;
