@@ -349,8 +349,11 @@ export function checkIdentity(session: Backend, name: string, value: string | un
   if (value === undefined || value === (name === 'role' ? 'none' : 'default')) return
   const role = session.catalog.roleByName(value)
   if (role === undefined) throw sqlError('22023', `role "${value}" does not exist`)
-  const me = name === 'role' ? session.catalog.role(session.sessionUser)! : session.identity.authenticatedUser
-  if (!me.superuser && !(name === 'role' ? memberOf(session, me.oid, role.oid) : me.oid === role.oid))
+  const me = name === 'role' ? session.catalog.role(session.sessionUser) : session.identity.authenticatedUser
+  if (
+    me?.superuser !== true &&
+    !(name === 'role' ? memberOf(session, session.sessionUser, role.oid) : me?.oid === role.oid)
+  )
     throw sqlError('42501', `permission denied to set ${name.replace('_', ' ')} "${value}"`)
   session.allowedRoles.set(`${name}=${value}`, role.oid)
 }

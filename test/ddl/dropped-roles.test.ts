@@ -9,3 +9,11 @@ test('a dropped role makes no roles', async () => {
   await ask('drop role gone', 'c2')
   expect(await ask('create role other')).toContain('42501')
 })
+
+test('a dropped role becomes no other', async () => {
+  const { ask, close } = await openEmbedded()
+  onTestFinished(close)
+  await ask('create role other; create role gone in role other; set session authorization gone')
+  await ask('drop role gone', 'c2')
+  expect(await ask('set role other')).toContain('42501')
+})
