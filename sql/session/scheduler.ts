@@ -11,6 +11,7 @@
  * A client that has its answer asks again some microseconds later. If a long statement took each such moment, it would have
  * most of the time: so the others are due as much as it had, or twice that when they are several, while they keep coming.
  */
+import { setResumeListener } from '../types/calls.ts'
 import { setInterlude } from '../types/deadline.ts'
 import { quoteAs } from '../types/text/quote.ts'
 
@@ -20,6 +21,8 @@ const SHARE_MS = 0.15
 const SLICE_MS = 2
 /** Enough for a function of a few statements, also before V8 has compiled it. */
 const PROLONGED_MS = 10
+/** The most that a slice gets back for an evaluation that it had to repeat. */
+const MADE_UP_MS = 50
 /** Work a turn of the event loop does for long statements when each of them is due more than a slice. */
 const TURN_MS = 5
 /** Others are due at most so many times what the long statements had: these are not to starve beside a hundred clients. */
@@ -140,6 +143,18 @@ export function startSlice(now = performance.now()): void {
 export function prolongSlice(): void {
   shareEnds = sliceEnds = sliceBegan + PROLONGED_MS
 }
+
+/**
+ * In `md5(long) || f()` each pause of f has the md5 computed again. So f gets as long as that took: otherwise it would find
+ * every slice used up, and take one step in each.
+ */
+function makeUpForRepeat(): void {
+  const now = performance.now()
+  const ends = now + Math.min(now - sliceBegan, MADE_UP_MS)
+  shareEnds = Math.max(shareEnds, ends)
+  sliceEnds = Math.max(sliceEnds, ends)
+}
+setResumeListener(makeUpForRepeat)
 
 export function sliceOver(): boolean {
   if (--callsLeft > 0) return false

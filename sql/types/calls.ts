@@ -41,6 +41,12 @@ const strayed = (): SqlError =>
     hint: 'Call the function in a statement of its own.',
   })
 
+let onResume = (): void => {}
+/** `listener` is called when a repeated evaluation has come back to the function or subquery that stopped it. */
+export function setResumeListener(listener: () => void): void {
+  onResume = listener
+}
+
 export class Calls {
   /** Of the results, then of the call that was given up. */
   readonly #callees: Callee[] = []
@@ -72,7 +78,7 @@ export class Calls {
     this.#stopped = (this.#stopped ?? new Set()).add(work)
   }
   resume(work: Stopped): void {
-    this.#stopped?.delete(work)
+    if (this.#stopped?.delete(work)) onResume()
   }
   take(): unknown {
     return this.#results[this.#next++]

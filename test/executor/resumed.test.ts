@@ -40,3 +40,17 @@ test.each([
   expect(isHeard).toBe(true)
   expect(answer).toContain('57014')
 })
+
+test.each([
+  ['function', `counted(2000000)`],
+  ['subquery', `(select count(*) from many a, many b where b.a <= 1000 and a.a + b.a > 0)`],
+])('a %s gets on behind a value that takes more than a slice to compute', async (_, slow) => {
+  const answer = await runScript(
+    session,
+    `create or replace function counted(n int) returns int language plpgsql as $$ declare c int := 0; begin while c < n loop c := c + 1; end loop; return c; end $$;
+set statement_timeout = '10s';
+select length((select jsonb_agg(a + g) from many, generate_series(1, 30) g)::text) > 0 as long, ${slow} as count;
+reset statement_timeout;`,
+  )
+  expect(answer).toMatch(/\b2000000\n/)
+})
