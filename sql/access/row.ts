@@ -229,8 +229,10 @@ export function columnSource(layout: RowLayout, attribute: number, bind: Bind): 
   const value = slotSource(slot, bind)
   if (slot.notNull && slot.missing === null) return value
   const i = attribute - 1
-  if (slot.missing !== null) return `(n <= ${i} ? ${bind(slot.missing)} : ${isMarkedSource(i)} ? null : ${value})`
-  return `(${isNullSource(attribute)} ? null : ${value})`
+  if (slot.missing === null) return `(${isNullSource(attribute)} ? null : ${value})`
+  // `bind` gives one name to values that are `===`, as 0 and -0 are.
+  const missing = Object.is(slot.missing, -0) ? '-0' : bind(slot.missing)
+  return `(n <= ${i} ? ${missing} : ${isMarkedSource(i)} ? null : ${value})`
 }
 
 const isMarkedSource = (i: number) => `(b[at + ${2 + (i >> 3)}] & ${1 << (i & 7)}) !== 0`
