@@ -13,6 +13,7 @@ import { passNode } from '../../types/deadline.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { AggregateBody } from '../../types/function.ts'
 import { aggregateBodies, type CallContext, type CallInfo } from '../../types/function.ts'
+import { extremes } from '../../types/misc/extremes.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type KeyTable, keyTable } from '../hashing.ts'
@@ -63,20 +64,13 @@ export interface AggregateCall {
 
 /** min and max of text and its arrays under another order than that of bytes. */
 function extremeOf(catalog: Catalog, signature: string, call: AggregateCall): AggregateBody | undefined {
-  if (!/^(min|max)\((text|bpchar|anyarray)\)$/.test(signature)) return undefined
+  const argument = /^(?:min|max)\((text|bpchar|anyarray)\)$/.exec(signature)?.[1]
+  if (argument === undefined) return undefined
   const { type } = call.args[0]!
   const collation = commonCollation(call.args)
   if (hasKeyOrder(catalog, type, collation)) return undefined
   const compare = collatedType(catalog, type, collation).compare!
-  const sign = signature.startsWith('min') ? -1 : 1
-  return {
-    strict: true,
-    bind: () => ({
-      init: () => null,
-      step: (state: Value, value: Value) => (state === null || sign * compare(value!, state) > 0 ? value : state),
-      final: (state: Value) => state,
-    }),
-  } as AggregateBody
+  return extremes(argument, compare)[signature]
 }
 
 /** The body of an aggregate as one execution uses it. Throws 0A000 when there is none. */

@@ -125,12 +125,12 @@ export const isOverLeft = (subtype: Subtype, a: RangeValue, b: RangeValue): bool
 export const isOverRight = (subtype: Subtype, a: RangeValue, b: RangeValue): boolean =>
   !a.isEmpty && !b.isEmpty && compareBounds(subtype, lowerOf(a), lowerOf(b)) >= 0
 
-/** The smallest range that holds both. */
+/** The smallest range that holds both. Of equal bounds, such as 1.0 and 1.00, it has the second one's. */
 export function hull(subtype: Subtype, a: RangeValue, b: RangeValue): RangeValue {
   if (a.isEmpty) return b
   if (b.isEmpty) return a
-  const lower = compareBounds(subtype, lowerOf(a), lowerOf(b)) <= 0 ? a : b
-  const upper = compareBounds(subtype, upperOf(a), upperOf(b)) >= 0 ? a : b
+  const lower = compareBounds(subtype, lowerOf(a), lowerOf(b)) < 0 ? a : b
+  const upper = compareBounds(subtype, upperOf(a), upperOf(b)) > 0 ? a : b
   return makeRange(subtype, lowerOf(lower), upperOf(upper))
 }
 

@@ -1,0 +1,11 @@
+create table zeros (id int primary key);
+insert into zeros values (1);
+alter table zeros add a float8 default '-0', add b float8 default 0, add c int default 0;
+select * from zeros;
+select c, b, a, c::float8 from zeros where id = 1;
+update zeros set id = 2;
+select * from zeros;
+create collation caseless (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+select min(v), max(v), min(v::bpchar), max(v::bpchar), min(array[v]), max(array[v]) from (values ('a' collate caseless), ('A')) t (v);
+select numrange(1.0, 2) + numrange(1.00, 2.0), range_merge(numrange(1.0, 2), numrange(1.00, 2.0));
+select range_agg(numrange(n, 2)) from (values (1.0), (1.00)) t (n);
