@@ -64,10 +64,11 @@ const truth = (text: string): boolean => text !== '0' && text !== 'off' && text 
 
 function after(session: Backend, chain: boolean | undefined, tag: string): string {
   if (chain) {
-    const { isolationName, readOnly, deferrable } = session.transaction
+    const { isolationName, readOnly, isSetReadOnly, deferrable } = session.transaction
     session.beginBlock()
     session.transaction.setIsolation(isolationName)
     session.transaction.readOnly = readOnly
+    session.transaction.isSetReadOnly = isSetReadOnly
     session.transaction.deferrable = deferrable
   }
   return tag

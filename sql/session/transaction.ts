@@ -69,7 +69,7 @@ export class Transaction {
   /** As it was written: 'read uncommitted' behaves as read committed but shows itself. */
   isolationName = 'read committed'
   readOnly = false
-  /** By SET TRANSACTION, and not merely because this node is a replica. */
+  /** By BEGIN, SET TRANSACTION or the default, and not merely because this node is a replica. */
   isSetReadOnly = false
   deferrable = false
   /** Microseconds since 2000-01-01 UTC at its start. */
@@ -236,7 +236,7 @@ export class Transaction {
     // The very same string is compared at once the next time.
     this.isolationName = quick.defaultIsolation
     this.readOnly = quick.defaultReadOnly || this.#host.isReadOnly
-    this.isSetReadOnly = false
+    this.isSetReadOnly = quick.defaultReadOnly
     this.deferrable = quick.defaultDeferrable
   }
 

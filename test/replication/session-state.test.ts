@@ -96,6 +96,21 @@ test('an idle_session_timeout that is changed on the primary holds for the whole
   expect(await ended).toMatchObject({ code: '57P05' })
 })
 
+test.each([
+  ['commit; begin'],
+  ['rollback; begin isolation level repeatable read', 'table t'],
+  ['commit; begin isolation level serializable'],
+  ['commit; begin; set local a.b = 1', 'savepoint a', "select current_setting('a.b')"],
+  ['commit; begin', 'commit and chain'],
+  ['commit; begin', 'set transaction read only'],
+  ['commit; begin read only'],
+  ['commit and chain'],
+  ['set default_transaction_read_only = on', 'commit; begin', 'reset default_transaction_read_only'],
+])('a block behind a READ ONLY one writes if it may: %s', async (...steps) => {
+  const script = ['begin read only', 'table t', ...steps, 'delete from t', 'table t', 'rollback', 'table t']
+  expect(await play(replica, script)).toEqual(await play(postgres, script))
+})
+
 test('a role that was set on the primary outlasts a reload on the replica', async () => {
   const client = await connect(replica)
   await client.query('set a.b = 0; set work_mem = 1000; set lock_timeout = 1000')

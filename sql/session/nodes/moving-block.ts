@@ -32,8 +32,9 @@ export function statementsOf({ transaction, settings }: Block): string {
   const steps = settings.ofTransaction().map(setting)
   for (const level of transaction.savepoints.toReversed())
     steps.splice(level.settings, 0, `savepoint ${identifier(level.name)}`)
-  const { isolationName, deferrable } = transaction
-  return [`begin isolation level ${isolationName} read only ${deferrable ? '' : 'not '}deferrable`, ...steps].join('; ')
+  const { isolationName, isSetReadOnly, deferrable } = transaction
+  const modes = `read ${isSetReadOnly ? 'only' : 'write'} ${deferrable ? '' : 'not '}deferrable`
+  return [`begin isolation level ${isolationName} ${modes}`, ...steps].join('; ')
 }
 
 export function setting({ name, value, local }: SettingChange): string {

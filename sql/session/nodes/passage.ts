@@ -147,9 +147,11 @@ export class Passage {
     if (!this.passesWrites || this.#keepsHere(reach, isForGood)) return false
     // It is too late after a query, and the primary would not know of that one.
     if (reach.allowsWrites === true && transaction.inBlock && transaction.txn?.hasBegun === true) return false
+    // It was begun in one message with the end of a READ ONLY block.
+    const mayWrite = !transaction.isSetReadOnly && reach.readsNothing !== true
     // Only the primary knows which writers a serializable reader must not come between.
     if (transaction.inBlock)
-      return (reach.movesBlock || transaction.isolation === 'serializable') && canMove(this.#host)
+      return (reach.movesBlock || mayWrite || transaction.isolation === 'serializable') && canMove(this.#host)
     // What is here of a sequence is the end of the values that the primary has reserved.
     return reach.isForPrimary || isForGood || this.#readsFrom === 'primary' || (reach.readsSequence && this.#hasLeft)
   }
@@ -311,7 +313,10 @@ export class Passage {
 
   /** The block has not arrived there. */
   failBlock(): void {
+    const { transaction } = this.#host
+    const { isSetReadOnly } = transaction
     this.#host.beginBlock()
+    transaction.isSetReadOnly = isSetReadOnly
     this.#host.fail()
   }
 
