@@ -96,6 +96,17 @@ test('an idle_session_timeout that is changed on the primary holds for the whole
   expect(await ended).toMatchObject({ code: '57P05' })
 })
 
+test('a session that works on the replica alone is not idle on the primary', async () => {
+  const script = [
+    'set idle_session_timeout = 600',
+    "select nextval('s')",
+    'select pg_sleep(0.8)',
+    "select currval('s')",
+  ]
+  const [ours, theirs] = [await play(replica, script), await play(postgres, script)]
+  expect(ours).toEqual(theirs)
+})
+
 test.each([
   ['commit; begin'],
   ['rollback; begin isolation level repeatable read', 'table t'],

@@ -192,6 +192,7 @@ export class Conversation {
 
   #isForClient(bytes: Buffer, at: number, end: number): boolean {
     const type = bytes[at]!
+    if (type === READY && this.there.hearNudge()) return false
     if (this.there.hearQuietly(type)) {
       if (type === READY) this.#commits.ready(bytes[end - 1] !== IDLE, true)
       return false
@@ -221,6 +222,7 @@ export class Conversation {
     if (this.#batches.areAllAnswered && !isInBlock) {
       this.isPassing = false
       if (this.#stopWaiting === undefined) this.#passage.told(this.isForGood)
+      if (!this.isForGood && this.#passage.readsHere) this.there.keepAwake(this.#passage.idleMs)
     }
     const returning = this.#batches.owed === 0 ? this.#returning : undefined
     const isWhole = !(returning?.isOwn && this.#hasFailed)

@@ -12,6 +12,8 @@ import { CLOSE_COMPLETE, ERROR, HEADER, message, READY, unnamedParse } from './f
 import type { RelayHost } from './host.ts'
 import type { RelayedStatements } from './statements.ts'
 
+const NUDGE_MS_MIN = 20
+
 /** Waits for answers that are not for the client. */
 interface Quiet {
   readonly resolve: () => void
@@ -53,6 +55,9 @@ export class SessionThere {
   #quiet: Quiet | undefined
   #parts: Buffer[] = []
   #partsBytes = 0
+  #nudging: NodeJS.Timeout | undefined
+  /** Syncs of `keepAwake` that are not answered yet. */
+  #nudges = 0
 
   constructor(passage: Passage, host: RelayHost, statements: RelayedStatements, listener: Listener) {
     this.#passage = passage
@@ -122,6 +127,27 @@ export class SessionThere {
     if (areSent) this.#settings = this.#passage.settings
   }
 
+  /** Until the next write. While this node answers, the session there is idle, and would end with its currval. `idleMs`: its timeout. */
+  keepAwake(idleMs: number): void {
+    this.#stopNudging()
+    if (idleMs === 0) return
+    const nudge = (): void => {
+      this.#nudges++
+      this.sendSync()
+    }
+    this.#nudging = setInterval(nudge, Math.max(NUDGE_MS_MIN, idleMs / 3)).unref()
+  }
+
+  #stopNudging(): void {
+    clearInterval(this.#nudging)
+    this.#nudging = undefined
+  }
+
+  /** At a ReadyForQuery: whether it answers such a Sync. Nothing else was unanswered when that was sent. */
+  hearNudge(): boolean {
+    return this.#nudges > 0 && this.#nudges-- > 0
+  }
+
   /** A simple query of this connection's own. */
   ask(sql: string): Promise<void> {
     this.#statements.forgetUnnamedThere()
@@ -142,7 +168,7 @@ export class SessionThere {
   async #sendQuietly(messages: readonly Buffer[], until: number): Promise<void> {
     await new Promise<void>((resolve, reject) => {
       this.#quiet = { resolve, reject, until, failed: false }
-      for (const each of messages) this.#trunk!.write(each)
+      for (const each of messages) this.write(each)
       this.flush()
     })
     this.#throwIfLost()
@@ -170,6 +196,7 @@ export class SessionThere {
   }
 
   write(bytes: Buffer): void {
+    if (this.#nudging !== undefined) this.#stopNudging()
     this.#trunk!.write(bytes)
   }
   flow(): Promise<void> | undefined {
@@ -215,7 +242,8 @@ export class SessionThere {
     this.#line = this.#trunk = undefined
     this.#hasEnded = false
     this.#parts = []
-    this.#partsBytes = 0
+    this.#partsBytes = this.#nudges = 0
+    this.#stopNudging()
     this.loss = sqlError('57P03', 'the other node has closed the connection')
     this.#quiet?.reject(this.loss)
     this.#quiet = undefined
@@ -224,6 +252,7 @@ export class SessionThere {
 
   close(isPassing: boolean): void {
     this.isClosed = true
+    this.#stopNudging()
     const trunk = this.#trunk
     this.#line = this.#trunk = undefined
     // In the midst of a statement its session there ends with the socket.

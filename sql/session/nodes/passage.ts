@@ -197,6 +197,11 @@ export class Passage {
       })
   }
 
+  /** idle_session_timeout */
+  get idleMs(): number {
+    return this.#host.settings.quick.idleSessionMs
+  }
+
   /** How often the session has forgotten its sequences' values: the one there has to do so too. */
   get discards(): number {
     return this.#host.sequences.discards
