@@ -107,6 +107,14 @@ test('a session that works on the replica alone is not idle on the primary', asy
   expect(ours).toEqual(theirs)
 })
 
+test('currval and lastval are found where the text does not show them', async () => {
+  const hidden = (call: string): string => `select query_to_xml('select ${call}', false, true, '')::text`
+  const both = [hidden("currval(''s'')"), hidden('lastval()')]
+  const script = [...both, "select nextval('s')", ...both, 'discard sequences', ...both]
+  for (const mode of [undefined, 'extended'])
+    expect(await play(replica, script, mode)).toEqual(await play(postgres, script, mode))
+})
+
 test.each([
   ['commit; begin'],
   ['rollback; begin isolation level repeatable read', 'table t'],

@@ -81,8 +81,12 @@ export const SEQUENCE_FUNCTIONS: FunctionTable = {
     if (row.persistence !== 't') session.requireSequenceWritable('nextval()')
     return lasting(session, row, session.sequences.nextval(row))
   }),
-  currval_oid: ofSession((session, relation: number) => session.sequences.currval(sequence(session, relation, 'Ur'))),
+  currval_oid: ofSession((session, relation: number) => {
+    session.passage?.beforeDrawnValue('currval()')
+    return session.sequences.currval(sequence(session, relation, 'Ur'))
+  }),
   lastval: ofSession((session) => {
+    session.passage?.beforeDrawnValue('lastval()')
     const { sequence: last, value } = session.sequences.lastval((each) => session.catalog.relation(each) !== undefined)
     sequence(session, last, 'Ur')
     return value

@@ -197,6 +197,11 @@ export class Passage {
       })
   }
 
+  /** Before currval or lastval: the values are on the primary, which gets the statement once it is refused here. */
+  beforeDrawnValue(what: string): void {
+    if (this.#hasLeft && this.mayRepeatThere) this.refuseHere(what)
+  }
+
   /** idle_session_timeout */
   get idleMs(): number {
     return this.#host.settings.quick.idleSessionMs
