@@ -137,16 +137,21 @@ function localeOf(
 const LEAVING_MS = 5000 // sessions that are just ending are waited for so long, as PostgreSQL does
 const LOOK_MS = 100
 
-/** 55006 while others are connected to it. The server's own workers leave. */
-export async function requireUnused(ddl: Ddl, row: DatabaseRow, message: string): Promise<void> {
+/** 55006 while others are connected to it. The server's own workers leave; with `force` all do. */
+export async function requireUnused(ddl: Ddl, row: DatabaseRow, message: string, force = false): Promise<void> {
   const { session } = ddl
   const connected = () =>
     [...session.server.backends.values()].filter((other) => other.databaseOid === row.oid && other.pid !== session.pid)
-  let others = connected()
-  for (const other of others) if (other.identity.worker !== undefined) other.terminate()
+  const staying = async () => {
+    // A statement that runs has to end by itself: it would go on in a transaction that is over.
+    if (force) for (const other of connected()) if (!other.running) await other.close()
+    return connected()
+  }
+  for (const other of connected()) if (force || other.identity.worker !== undefined) other.terminate()
+  let others = await staying()
   for (let waited = 0; others.length > 0 && waited < LEAVING_MS; waited += LOOK_MS) {
     await session.waits.interruptible(new Promise<void>((resolve) => setTimeout(resolve, LOOK_MS)), undefined)
-    others = connected()
+    others = await staying()
   }
   if (others.length === 0) {
     const count = session.server.prepared.countOf(row.oid)
@@ -214,14 +219,7 @@ export function registerDatabases(): void {
     if (row.isTemplate) throw sqlError('42809', 'cannot drop a template database')
     if (row.oid === editor.databaseOid) throw sqlError('55006', 'cannot drop the currently open database')
     await lockObject(ddl, `database ${row.oid}`, 'access-exclusive')
-    if (force) {
-      for (const other of [...session.server.backends.values()]) {
-        if (other.databaseOid !== row.oid) continue
-        other.terminate()
-        await other.close()
-      }
-    }
-    await requireUnused(ddl, row, `database "${row.name}" is being accessed by other users`)
+    await requireUnused(ddl, row, `database "${row.name}" is being accessed by other users`, force)
     const txn = session.transaction.ensure()
     const subscriptions = subscriptionsOf(ddl, row.oid)
     if (subscriptions !== undefined && txn.anyIn(relationSpan(row.oid, subscriptions)))
