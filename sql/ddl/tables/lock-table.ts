@@ -59,6 +59,7 @@ async function lock(request: Request, table: RelationRow, only: boolean): Promis
     .lockTarget(relationLock(session, table.oid), mode, waits ? 'wait' : 'skip')
   if (granted === false) throw sqlError('55P03', `could not obtain lock on relation "${table.name}"`)
   if (granted instanceof Promise) await session.waits.interruptible(granted, 'Lock')
+  session.refreshCatalog()
   if (!only) for (const child of session.catalog.children(table.oid)) await lock(request, child, false)
   for (const read of relationsIn(table.view)) {
     const below = session.catalog.relation(read.oid)
