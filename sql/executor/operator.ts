@@ -81,6 +81,8 @@ export interface Cursor {
 export interface Execution {
   readonly txn: Txn
   readonly catalog: Catalog
+  /** As `Transaction.shownCatalog`. */
+  readonly shownCatalog?: Catalog | undefined
   readonly context: CallContext
   /** $1… at 0…. */
   readonly parameters: readonly Value[]

@@ -570,6 +570,7 @@ export class Runner implements Runs {
     return {
       txn,
       catalog: this.#session.catalog,
+      shownCatalog: session.transaction.shownCatalog,
       context: this.#session.context,
       parameters,
       outer: new Array<Value>(outerSlots).fill(null),

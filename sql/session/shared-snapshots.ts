@@ -14,6 +14,7 @@ interface Shared {
   readonly isReadOnly: boolean
   /** On a replica: the catalog of that moment. */
   readonly catalog: CatalogView | undefined
+  readonly firstCatalog: CatalogView
 }
 
 const exported = new WeakMap<Server, Map<string, Shared>>()
@@ -31,7 +32,8 @@ export function exportSnapshot(session: Backend): string {
   const name = `${prefix}-${n}`
   const snapshot = txn.shareSnapshot()
   const catalog = session.server.cluster?.isReplica === true ? session.transaction.catalog : undefined
-  all.set(name, { snapshot, owner: session, isReadOnly: session.transaction.readOnly, catalog })
+  const firstCatalog = session.transaction.firstCatalog ?? session.server.catalogs.catalog(session.databaseOid)
+  all.set(name, { snapshot, owner: session, isReadOnly: session.transaction.readOnly, catalog, firstCatalog })
   session.hooks.ended.push(() => {
     snapshot.release()
     all.delete(name)
@@ -66,4 +68,5 @@ export function importSnapshot(session: Backend, name: string): void {
     throw sqlError('0A000', 'cannot import a snapshot from a different database')
   txn.adoptSnapshot(shared.snapshot)
   transaction.kept = shared.catalog
+  transaction.firstCatalog = shared.firstCatalog
 }

@@ -80,6 +80,8 @@ export class Transaction {
   readonly #atSnapshot = new CatalogAtSnapshot()
   /** On a replica: the catalog that belongs to the snapshot, once a newer one has come. */
   kept: CatalogView | undefined
+  /** Above READ COMMITTED: the committed catalog when the snapshot was taken. */
+  firstCatalog: CatalogView | undefined
   /** A function runs that is not volatile: it plans now, and reads as of its caller's start. */
   readsAsCaller = false
   /** Calls of functions that are running inside one another now, and how often one has begun asynchronous work. */
@@ -138,10 +140,18 @@ export class Transaction {
     if (txn === undefined) return newest
     const readsNewest = (this.isolation === 'read-committed' && !readsAsCaller) || !txn.hasBegun
     if (readsNewest && !this.#atSnapshot.isFilling) return newest
+    if (this.isolation !== 'read-committed' && txn.hasBegun) this.firstCatalog ??= catalogs.catalog(databaseOid)
     const { snapshot } = txn
     if (!readsAsCaller) return this.#atSnapshot.of(newest, snapshot, young)
     if (snapshot < (this.#missedAt ?? Infinity) && young.since(snapshot) !== undefined) this.#missedAt = snapshot
     return this.#atSnapshot.of(newest, this.#missedAt ?? snapshot, young, txn.hiddenFrom)
+  }
+  /**
+   * What system tables show, if not `catalog`: pg_dump counts on their being as of one moment. Own changes are made to the newest
+   * descriptors, and would not fit among older ones.
+   */
+  get shownCatalog(): CatalogView | undefined {
+    return this.hasCatalogChanges ? undefined : this.firstCatalog
   }
   /** An index has entries for the newest rows: it does not serve this transaction's snapshot if that shows others. */
   noteFilled(table: RelationRow, index: RelationRow): void {
@@ -400,7 +410,7 @@ export class Transaction {
   #finish(committed: boolean, hasWritten = false): void {
     const editor = this.#editor
     this.txn = this.committing = undefined
-    this.#editor = this.kept = this.moved = this.#overtaken = undefined
+    this.#editor = this.kept = this.firstCatalog = this.moved = this.#overtaken = undefined
     if (editor !== undefined) this.#atSnapshot.forget()
     this.#missedAt = undefined
     if (this.#levels.length > 0) this.#levels = []

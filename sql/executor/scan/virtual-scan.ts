@@ -48,6 +48,7 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
     if (plan.table !== CLASS.relation) throw notSupported('changing or locking rows of a system catalog')
     wanted.push(([oid]) => catalogKey(env.catalog.databaseOid, CLASS.relation, oid as number))
   }
+  const isSequence = env.catalog.relation(plan.table)?.kind === 'S'
   const column = plan.lookup?.column ?? 0
   // A row's ctid is its place among all rows.
   const value = plan.wanted.includes(CTID) ? undefined : plan.lookup && compileValue(plan.lookup.value, env)
@@ -60,7 +61,8 @@ export function compileVirtualScan(plan: VirtualScan, env: CompileEnv): Operator
       const lookup = wantedValue === undefined ? undefined : { column, value: wantedValue }
       let out: RowBatch = []
       const stored = STORED[plan.table]
-      const rows = stored?.(x.txn, x.catalog) ?? x.catalog.virtualRows(plan.table, virtualContext(x.context), lookup)
+      const shown = isSequence ? x.catalog : (x.shownCatalog ?? x.catalog)
+      const rows = stored?.(x.txn, x.catalog) ?? shown.virtualRows(plan.table, virtualContext(x.context), lookup)
       const pace = new Pace(x)
       let place = 0
       for (const full of rows) {
