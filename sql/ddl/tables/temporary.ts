@@ -5,6 +5,7 @@
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { rowSpan } from '../../access/keys.ts'
 import type { ConstraintRow, NamespaceRow, RelationRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import type { Backend } from '../../session/backend.ts'
@@ -30,15 +31,18 @@ export function onCommit(ddl: Ddl, table: Oid, action: 'delete' | 'drop'): void 
 
 const watching = new WeakSet<Backend>()
 
-/** Empties tables ON COMMIT DELETE ROWS whenever a transaction that has written commits. Throws 23503 if rows that stay refer to them. */
+/** Empties tables ON COMMIT DELETE ROWS whenever a transaction has written to them. Throws 23503 if rows that stay refer to them. */
 function emptyAtCommit(made: Ddl): void {
   const { session } = made
   if (watching.has(session)) return
   watching.add(session)
   session.hooks.everyCommit.add(async () => {
-    if (session.tempNamespace === 0 || session.transaction.txn?.hasWrites !== true) return
+    const { txn } = session.transaction
+    if (session.tempNamespace === 0 || txn?.hasWrites !== true) return
+    // The others are empty already, and new storage is a change of the catalog.
+    const isWritten = (row: RelationRow): boolean => txn.countOwn(rowSpan(session.databaseOid, row)) > 0
     const tables = [...session.catalog.ownAll('relation')].filter(
-      (row) => row.namespace === session.tempNamespace && row.onCommit === 'delete',
+      (row) => row.namespace === session.tempNamespace && row.onCommit === 'delete' && isWritten(row),
     )
     if (tables.length === 0) return
     const ddl = beginDdl(session, made.call, made.statement)
