@@ -121,6 +121,22 @@ export function beginDdl(session: Backend, call: UtilityCall, statement: Stateme
   return { session, statement, call, editor }
 }
 
+/** For a part of a statement that cannot begin anew as a whole: where another transaction is changing the same entries, only it does. */
+export async function untilDone({ session }: Ddl, step: () => Promise<void> | void): Promise<void> {
+  for (;;) {
+    const before = session.transaction.statementMark()
+    try {
+      return await step()
+    } catch (error) {
+      if (!(error instanceof Busy)) throw error
+      session.transaction.restart(before)
+      const waiting = error.wait()
+      if (waiting !== undefined) await session.waits.interruptible(waiting, 'Lock')
+      session.refreshCatalog()
+    }
+  }
+}
+
 /**
  * For binding expressions and queries under the catalog as it is now, this statement's changes included. They outlive the statement,
  * so they cannot have its parameters.

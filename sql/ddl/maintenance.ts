@@ -22,6 +22,7 @@ import { sqlError } from '../types/error.ts'
 import { analyzeTable } from './analyze.ts'
 import {
   beginDdl,
+  current,
   type Ddl,
   defineDdl,
   lockRelation,
@@ -32,6 +33,7 @@ import {
   requireOwner,
   roleOf,
   tryLockRelation,
+  untilDone,
   update,
   warning,
 } from './context.ts'
@@ -54,7 +56,10 @@ export function registerMaintenance(): void {
     if (vacuum) preventInBlock(session, call, 'VACUUM')
     const ddl = beginDdl(session, call, statement)
     const analyzes = !vacuum || truth(options, 'analyze')
-    const targets = await tablesOf(ddl, node, command, truth(options, 'skip_locked'), analyzes)
+    const skipLocked = truth(options, 'skip_locked')
+    const targets = await tablesOf(ddl, node, command, skipLocked, analyzes)
+    // A change of a type reaches the values in statistics without locking their table.
+    const write = async (step: () => Promise<void> | void) => (skipLocked ? step() : untilDone(ddl, step))
     if (vacuum)
       await collect(
         session,
@@ -63,16 +68,18 @@ export function registerMaintenance(): void {
     if (vacuum)
       for (const { table } of targets) {
         session.counters.relation(table.oid).vacuumed(clockMicros())
-        const known = ddl.editor.statistics(table.oid)
-        const rows = session.server.sizes(session.databaseOid).live(table.oid)
-        // What the columns hold is ANALYZE's to say.
-        if (known !== undefined && known.rows !== rows && table.partitioning === undefined)
-          ddl.editor.put('statistics', { ...known, rows })
+        await write(() => {
+          const known = ddl.editor.statistics(table.oid)
+          const rows = session.server.sizes(session.databaseOid).live(table.oid)
+          // What the columns hold is ANALYZE's to say.
+          if (known !== undefined && known.rows !== rows && table.partitioning === undefined)
+            ddl.editor.put('statistics', { ...known, rows })
+        })
       }
     if (analyzes)
       for (const { table, columns } of targets) {
         const progress: Progress = { command: 'ANALYZE', relation: table.oid, parameters: () => ({ 1: SCANNING }) }
-        await reporting(session, progress, () => analyzeTable(ddl, table, columns))
+        await reporting(session, progress, () => write(() => analyzeTable(ddl, current(ddl, table.oid), columns)))
         const counted = session.counters.relation(table.oid)
         const rows = ddl.editor.statistics(table.oid)!.rows - session.changes.grown(counted)
         counted.analyzed(clockMicros(), session.identity.worker !== undefined, rows)

@@ -10,7 +10,7 @@ import type { ConstraintRow, NamespaceRow, RelationRow } from '../../catalog/cat
 import { CLASS } from '../../catalog/classes.ts'
 import type { Backend } from '../../session/backend.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
-import { beginDdl, creationNamespace, type Ddl } from '../context.ts'
+import { beginDdl, creationNamespace, current, type Ddl, untilDone } from '../context.ts'
 import { dropAll } from '../drop/drop.ts'
 import { replaceStorage } from './storage.ts'
 import { objectsIn, sessionsOfDatabase, vacantSchemas } from './temporary-schemas.ts'
@@ -46,7 +46,7 @@ function emptyAtCommit(made: Ddl): void {
     )
     if (tables.length === 0) return
     const ddl = beginDdl(session, made.call, made.statement)
-    for (const row of tables) replaceStorage(ddl, row)
+    for (const { oid } of tables) await untilDone(ddl, () => void replaceStorage(ddl, current(ddl, oid)))
     for (const { table, constraint } of tables.flatMap(({ oid }) => ddl.editor.referencing(oid)))
       if (table.onCommit !== 'delete' && constraint.validated)
         await validateForeignKey(ddl, table, wholeKey(table, constraint))
@@ -62,8 +62,7 @@ function wholeKey(table: RelationRow, key: ConstraintRow): ConstraintRow {
 /** Drops everything in the temporary schema: the session is closing, or DISCARD TEMP. */
 async function dropTemporary(ddl: Ddl): Promise<void> {
   if (ddl.session.tempNamespace === 0) return
-  const targets = objectsIn(ddl.editor, new Set([ddl.session.tempNamespace]))
-  if (targets.length > 0) await dropAll(ddl, targets)
+  await untilDone(ddl, () => dropAll(ddl, objectsIn(ddl.editor, new Set([ddl.session.tempNamespace]))))
 }
 
 /** The schema of a new object that is no relation. In the temporary one it ends with the session. */
