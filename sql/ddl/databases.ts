@@ -236,7 +236,10 @@ export function registerDatabases(): void {
     editor.remove('database', row.oid)
     session.hooks.ended.push((committed) => {
       if (!committed) return
-      for (const sequence of sequences) session.kv.deleteState(sequenceKey(row.oid, sequence.storageId))
+      for (const sequence of sequences) {
+        new SequenceCache(session.kv, row.oid).release(sequence)
+        session.kv.deleteState(sequenceKey(row.oid, sequence.storageId))
+      }
       session.server.vectors.drop(databaseSpan(row.oid).from)
     })
     return 'DROP DATABASE'

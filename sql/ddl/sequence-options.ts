@@ -7,6 +7,7 @@ import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import type { Int64 } from '../types/value.ts'
 import { binder, type Ddl } from './context.ts'
+import { removeSequenceState } from './tables/storage.ts'
 
 interface Limits {
   readonly name: string
@@ -170,5 +171,6 @@ export function putSequence(
   }
   ddl.editor.put('relation', row)
   ddl.session.sequences.create(row, first, false)
+  removeSequenceState(ddl, row)
   return row
 }

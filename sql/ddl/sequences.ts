@@ -98,7 +98,7 @@ export function restart(
 ): RelationRow {
   const changed = update(ddl, { ...row, sequence, storageId: ddl.editor.nextStorageId() })
   ddl.session.sequences.create(changed, value, called)
-  removeSequenceState(ddl, row, false)
+  for (const each of [row, changed]) removeSequenceState(ddl, each, false)
   return changed
 }
 

@@ -116,6 +116,11 @@ export class SequenceCache {
     const state = this.#state(row)
     return { value: state.value, called: state.called }
   }
+  /** Takes a state out of memory that no sequence has any more. */
+  release(row: RelationRow): void {
+    this.#states.delete(`${this.#database}/${row.storageId}`)
+    this.#lastRow = this.#lastState = undefined
+  }
   /** The sequence was dropped: what the session remembers of it goes. */
   forget(sequence: Oid): void {
     this.drawn.set(sequence, undefined)

@@ -202,14 +202,16 @@ function forgetGraph(ddl: Ddl, row: RelationRow): void {
   })
 }
 
-/** The state of a sequence lies outside of transactions: it goes when this one has committed, if the sequence has left it. */
+/** The state of a sequence lies outside of transactions: it goes when this one has ended, unless the sequence has it then. */
 export function removeSequenceState(ddl: Ddl, row: RelationRow, forget = true): void {
   const { session } = ddl
   const { databaseOid } = ddl.editor
   session.hooks.ended.push((committed) => {
     const kept = session.server.catalogs.catalog(databaseOid).relation(row.oid)
-    if (!committed || kept?.storageId === row.storageId) return
-    session.kv.deleteState(sequenceKey(databaseOid, row.storageId))
+    if (kept?.storageId === row.storageId) return
+    session.sequences.release(row)
+    // A commit that has failed may be in doubt.
+    if (committed) session.kv.deleteState(sequenceKey(databaseOid, row.storageId))
     if (forget && kept === undefined) session.sequences.forget(row.oid)
   })
 }
