@@ -161,7 +161,7 @@ export class Remote implements Marked {
   }
 
   async #commit(): Promise<void> {
-    if (this.#savepoints === undefined) return
+    if (this.#savepoints === undefined || this.#session.transaction.isPreparing) return
     // In a failed transaction the SELECT fails, where COMMIT alone would roll back in silence.
     await this.#session.waits.interruptible(this.#link!.query('SELECT; COMMIT'), 'IPC')
     this.#savepoints = undefined

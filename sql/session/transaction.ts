@@ -356,15 +356,20 @@ export class Transaction {
 
   /** Gives what it has done away, to be committed or rolled back by others: to `keep`, unless that fails. */
   async prepare(keep: (txn: Txn) => Promise<void>): Promise<void> {
+    this.isPreparing = true
     try {
       await this.#host.beforeCommit()
       await keep(this.ensure())
     } catch (error) {
       this.rollback()
       throw toSqlError(error)
+    } finally {
+      this.isPreparing = false
     }
     this.#finish(true)
   }
+  /** What is done before a commit is being done for `prepare`: the transaction may yet be rolled back. */
+  isPreparing = false
 
   #commitNow(): Promise<void> | undefined {
     const { txn } = this

@@ -47,6 +47,12 @@ describe.each(postgresBin() === undefined ? ['itself'] : ['itself', 'postgresql'
     if (other !== server) await other.dispose()
   })
 
+  test('PREPARE TRANSACTION is refused, and commits nothing there', async () => {
+    await here.query('begin; insert into items values (1000)')
+    await expect(here.query("prepare transaction 'p'")).rejects.toThrow()
+    expect(await rows(there, 'select from items where id = 1000')).toEqual([])
+  })
+
   test('reads in joins, subqueries, functions and materialized views', async () => {
     expect(await rows(here, 'select count(*)::int from items a join items b on a.id = b.id + 1')).toEqual([[24]])
     expect(await rows(here, 'select (select name from items where id = g) from generate_series(1, 2) g')).toEqual([
