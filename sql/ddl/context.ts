@@ -8,7 +8,7 @@
 
 import type { Node, RangeVar, RoleSpec } from '@pgsql/types'
 import { type Oid, oid } from '../../storage/keys/brand.ts'
-import type { TableLockMode } from '../../storage/kv/kv.ts'
+import type { TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import type { BindContext } from '../binder/binder.ts'
 import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, DescriptorKind, NamespaceRow, RelationRow, RoleRow } from '../catalog/catalog.ts'
@@ -51,6 +51,8 @@ export interface Ddl {
   readonly editor: Editor
   /** The statement has only looked at the catalog so far: it can begin anew, and nobody would notice. */
   readonly hasOnlyLooked?: () => boolean
+  /** The relations that it has opened, as they were committed then. Their locks do not keep GRANT and its kin away. */
+  readonly opened?: { readonly txn: Txn; readonly rows: Map<Oid, RelationRow | undefined> }
 }
 
 type Define = typeof define
@@ -86,7 +88,7 @@ export function defineDdl<K extends TagOf>(
         const [{ written }, { noticesSent }] = [txn, session]
         const hasOnlyLooked = () =>
           session.transaction.txn === txn && txn.written === written && session.noticesSent === noticesSent
-        const ddl = { ...beginDdl(session, call, statement), hasOnlyLooked }
+        const ddl = { ...beginDdl(session, call, statement), hasOnlyLooked, opened: { txn, rows: new Map() } }
         const committed = committedCatalog(ddl)
         const name = typeof command === 'string' ? command : command(body)
         await commandStarts(ddl, name)
@@ -175,11 +177,17 @@ export async function lockObject(
   if (granted instanceof Promise) {
     await ddl.session.waits.interruptible(granted, 'Lock')
     // What it has seen may be gone or incomplete by now. The lock stays.
-    if (!ddl.editor.current && ddl.hasOnlyLooked?.() === true)
+    if (!ddl.editor.current && (ddl.hasOnlyLooked?.() === true || hasOutdatedRow(ddl)))
       throw new Busy('40001', 'could not serialize access due to concurrent update', () => undefined)
   }
   ddl.editor.rebase()
   ddl.session.transaction.ensure().beginStatement()
+}
+/** Written back, it would undo what another transaction has done. What has committed on its way cannot begin anew. */
+function hasOutdatedRow(ddl: Ddl): boolean {
+  const { opened, session } = ddl
+  if (opened === undefined || opened.txn !== session.transaction.txn) return false
+  return [...opened.rows].some(([relation, row]) => committedCatalog(ddl).own('relation', relation) !== row)
 }
 export const lockRelation = (ddl: Ddl, relation: Oid, mode: TableLockMode): Promise<void> =>
   lockObject(ddl, relationLock(ddl.session, relation), mode)
@@ -293,6 +301,7 @@ export async function openRelation(
     const again = lookUpRelation(ddl, name)
     if (again?.oid !== found.oid) continue
     if (again !== found) allowed?.(ddl, again)
+    ddl.opened?.rows.set(again.oid, committedCatalog(ddl).own('relation', again.oid))
     return again
   }
 }

@@ -22,7 +22,7 @@ export function onCommit(ddl: Ddl, table: Oid, action: 'delete' | 'drop'): void 
   if (action === 'drop') {
     session.hooks.beforeCommit.push(async () => {
       if (ddl.editor.relation(table) !== undefined)
-        await dropAll(ddl, [{ classOid: CLASS.relation, object: table, sub: 0 }])
+        await dropAll(beginDdl(session, ddl.call, ddl.statement), [{ classOid: CLASS.relation, object: table, sub: 0 }])
     })
     return
   }
