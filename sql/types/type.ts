@@ -112,6 +112,7 @@ export interface Type {
   /**
    * A primitive that is equal (as a Map's key) exactly when the values are equal in SQL: for hashing, grouping, DISTINCT.
    * Absent when the type has no equality. Identity for numbers and strings ( -0 and 0, NaN handled by Map itself).
+   * A string has no lone surrogates: it may be digested, or written to a file, as UTF-8.
    */
   readonly hashKey?: (value: Value) => string | number | bigint | boolean
   /** Domains: the type beneath all of them. */

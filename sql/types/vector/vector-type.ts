@@ -71,12 +71,9 @@ function readVector(from: Buffer, start: number, end: number): Float32Array {
   return vector
 }
 
-/** One character for each unit. */
-export function unitsKey(units: Uint16Array): string {
-  let key = ''
-  for (let i = 0; i < units.length; i += 8192) key += String.fromCharCode(...units.subarray(i, i + 8192))
-  return key
-}
+/** One character for each byte: whole units could be lone surrogates, which are all alike in UTF-8. */
+export const unitsKey = ({ buffer, byteOffset, byteLength }: Uint16Array): string =>
+  Buffer.from(buffer, byteOffset, byteLength).toString('latin1')
 
 export function compareVectors(a: Float32Array, b: Float32Array): number {
   const shared = Math.min(a.length, b.length)
