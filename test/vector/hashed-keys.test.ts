@@ -24,6 +24,9 @@ test.each([
     from generate_series(0, ${count - 1}) i offset 0)`
   const twice = `(select array[v] as a, n from ${made(1, 1000)} s, generate_series(1, 2) n offset 0)`
   expect.soft(await ask(`select count(*) from ${twice} x join ${twice} y using (a)`)).toBe('4000\nSELECT 1')
+  const duplicates = `select count(*) from ${made(1, 1000)} x join ${made(1, 1000)} y using (v)`
+  expect.soft(await ask(`explain ${duplicates}`)).toContain('Hash Join')
+  expect.soft(await ask(duplicates)).toBe('1000\nSELECT 1')
   expect
     .soft(await ask(`select count(*) from (select array[v, v] from ${made(9000, 5)} s except select null) s`))
     .toBe('5\nSELECT 1')

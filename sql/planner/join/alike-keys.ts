@@ -16,8 +16,6 @@ const WIDENINGS: readonly (readonly [from: Oid, to: Oid, cast: number])[] = [
   [OID.timestamp, OID.timestamptz, 2028],
   [OID.float4, OID.float8, 311],
 ]
-/** `=` of money, bit, bit varying and tsvector, which PostgreSQL joins by sorting. */
-const HASHED_HERE: ReadonlySet<number> = new Set([900, 1784, 1804, 3629])
 const DATE_BELOW = { oid: oid(1095), function: oid(1087) }
 const DATE_IS_FINITE = oid(1373)
 
@@ -34,7 +32,7 @@ export function alikeKeys(catalog: Catalog, e: Expression): readonly [Expression
   if (!hashAlike(catalog, x, y)) return undefined
   if (isLooseRow(catalog, x)) return operator.canHash ? [namedRow(x), namedRow(y)] : undefined
   if (x.type === y.type || (isInteger(x.type) && isInteger(y.type)) || (isText(x.type) && isText(y.type)))
-    return operator.canHash || HASHED_HERE.has(operator.oid) ? [x, y] : undefined
+    return operator.canHash || isHashedHere(catalog, x.type, operator.oid) ? [x, y] : undefined
   if (catalog.btreeStrategy(e.operator)?.strategy !== 3) return undefined
   for (const [from, to, cast] of WIDENINGS) {
     if (x.type === from && y.type === to) return [widened(x, to, cast), y]
@@ -42,6 +40,10 @@ export function alikeKeys(catalog: Catalog, e: Expression): readonly [Expression
   }
   return undefined
 }
+
+/** The `=` that a type is grouped by. Money, bits, vectors, ltree and others have one that PostgreSQL joins by sorting. */
+const isHashedHere = (catalog: Catalog, type: Oid, operator: Oid): boolean =>
+  catalog.btree(type)?.eq === operator && catalog.type(type).hashKey !== undefined
 
 function widened(e: Expression, type: Oid, cast: number): Expression {
   const wide: Expression = { ...functionCall(oid(cast), type, e), display: 'cast' }

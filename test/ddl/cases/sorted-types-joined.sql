@@ -1,0 +1,12 @@
+create extension ltree;
+create extension cube;
+create table shapes (id int, c cube, l ltree, q tsquery, b varbit, m money);
+insert into shapes values (1, '(1,2)', 'a.b', 'a & b', '101', 1), (2, '(1,2),(1,2)', 'a.b', 'a&b', '1010', 1.00), (3, '(1,2,0)', 'a.B', 'b & a', '101', 2), (4, '(3,4),(1,2)', '', 'a:A & b', '', 0), (5, '(1,2),(3,4)', '', 'a:* & b', '', -0.0), (6, '(1,4),(3,2)', 'a', 'a <-> b', '0', null), (7, '(0)', null, 'a <2> b', '00', 2), (8, '(-0)', 'a', '!a', null, 3);
+set enable_nestloop = off;
+select x.id, y.id from shapes x join shapes y on x.c = y.c and x.id < y.id order by 1, 2;
+select x.id, y.id from shapes x join shapes y on x.l = y.l and x.id < y.id order by 1, 2;
+select x.id, y.id from shapes x join shapes y on x.q = y.q and x.id < y.id order by 1, 2;
+select x.id, y.id from shapes x left join shapes y on x.b = y.b and x.id < y.id order by 1, 2;
+select id from shapes x where not exists (select from shapes y where x.m = y.m and x.id < y.id) order by 1;
+select count(*) from shapes x full join shapes y using (l);
+select count(distinct c), count(distinct q), (select count(*) from (select from shapes group by c) s), (select count(*) from (select from shapes group by q) s) from shapes;
