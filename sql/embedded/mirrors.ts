@@ -162,7 +162,7 @@ export function contextHost(
     get kv() {
       return needsSession()
     },
-    sequences: { peek: needsSession },
+    sequenceState: needsSession,
     sequenceLastValue: needsSession,
     runFunction: needsSession,
     callFunction: needsSession,

@@ -10,7 +10,7 @@
 import { type Oid, oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { rowSpan } from '../access/keys.ts'
-import type { Catalog, RoleRow } from '../catalog/catalog.ts'
+import type { Catalog, RelationRow, RoleRow } from '../catalog/catalog.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { qualifiedConfiguration } from '../catalog/lookup.ts'
 import { FEATURE, untrustedPart } from '../catalog/own-routines/owners.ts'
@@ -395,7 +395,15 @@ export abstract class Backend implements ContextHost {
   }
   sequenceLastValue(sequence: Oid): Int64 | null {
     const row = this.catalog.relation(sequence)
-    return row?.sequence === undefined ? null : this.sequences.lastValueOf(row)
+    return row?.sequence === undefined ? null : this.sequences.lastValueOf(this.#withState(row))
+  }
+  sequenceState(sequence: RelationRow): ReturnType<SequenceCache['peek']> {
+    return this.sequences.peek(this.#withState(sequence))
+  }
+  /** Who only reads a sequence does not keep ALTER SEQUENCE away, which moves its state to new storage. */
+  #withState(sequence: RelationRow): RelationRow {
+    if (this.sequences.hasState(sequence)) return sequence
+    return this.server.catalogs.catalog(this.databaseOid).relation(sequence.oid) ?? sequence
   }
   runFunction(fn: Oid, call: CallInfo, args: readonly Value[]): Iterable<Value> {
     return this.server.routines.run(this, fn, call, args)

@@ -58,7 +58,7 @@ export interface ContextHost {
   notice(notice: Notice): void
   checkInterrupts(): void
   sequenceLastValue(sequence: Oid): Int64 | null
-  readonly sequences: { peek(sequence: RelationRow): SequenceState }
+  sequenceState(sequence: RelationRow): SequenceState
   runFunction(fn: Oid, call: CallInfo, args: readonly Value[]): Iterable<Value>
   callFunction(fn: Oid, call: CallInfo, args: readonly Value[]): Value
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined>
@@ -212,7 +212,7 @@ export class SessionContext implements SessionCallContext {
     return this.host.sequenceLastValue(sequence)
   }
   sequenceState(sequence: RelationRow): SequenceState {
-    return this.host.sequences.peek(sequence)
+    return this.host.sequenceState(sequence)
   }
 }
 

@@ -116,6 +116,9 @@ export class SequenceCache {
     const state = this.#state(row)
     return { value: state.value, called: state.called }
   }
+  hasState(row: RelationRow): boolean {
+    return this.#kv.getState(this.#key(row)) !== undefined
+  }
   /** Takes a state out of memory that no sequence has any more. */
   release(row: RelationRow): void {
     this.#states.delete(`${this.#database}/${row.storageId}`)
