@@ -26,3 +26,11 @@ test.each(['(select last_value from s where g = 1 limit g)', "pg_sequence_last_v
     expect(await reading).toBe('500')
   },
 )
+
+test("sagas are not enabled in a user's schema that is younger than the snapshot", async () => {
+  const [first, second] = await twoSessions()
+  await first('create role plain;\nbegin isolation level repeatable read;\nselect 1')
+  await second('create schema alopex authorization plain')
+  await first("select alopex_enable('sagas');\ncommit")
+  expect(await first("select to_regclass('alopex.sagas') is null")).toBe('t')
+})
