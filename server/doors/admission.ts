@@ -98,7 +98,11 @@ export class Admission {
     if (rule.method === 'cert' && !isCertified)
       throw sqlError('28000', `certificate authentication failed for user "${user}"`)
     const isOpen = rule.method === 'trust' || (rule.method === 'default' && role?.password === undefined)
-    if (proof.kind !== 'token' && (isCertified || (isOpen && !claim.isForwarded))) return caller
+    if (proof.kind !== 'token' && (isCertified || (isOpen && !claim.isForwarded))) {
+      // The session opens only when the body has come. By then the role might be there, with a password.
+      if (role === undefined) throw sqlError('28000', `role "${user}" does not exist`)
+      return caller
+    }
     if (proof.kind === 'none') throw refused(proof)
     const mayBeSeen = caller.encryption === undefined && !isLoopback(caller.address!)
     if (mayBeSeen && rule.method !== 'password' && !this.#options.config.insecureListen)

@@ -120,6 +120,17 @@ test('passwords are asked for as on the wire, and of everybody behind a proxy', 
   })
 })
 
+test('a role that is not there is refused before the body, by when it might have been made', async () => {
+  const [host, port] = doorOf(plain, 'HTTP').split(':')
+  const socket = connect(Number(port), host!)
+  onTestFinished(() => void socket.destroy())
+  socket.write(
+    `POST /v1/query HTTP/1.1\r\nHost: localhost\r\nAuthorization: ${basic('later').authorization}\r\n` +
+      'Content-Type: application/json\r\nContent-Length: 20\r\n\r\n',
+  )
+  expect(String(await new Promise((resolve) => socket.once('data', resolve)))).toMatch(/^HTTP\/1.1 403 /)
+})
+
 test('a role gets in as itself when its default role is gone', async () => {
   await sql(
     plain,
