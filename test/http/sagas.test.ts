@@ -240,6 +240,15 @@ test("the server runs no sagas from a schema that is not a superuser's", async (
   })
 })
 
+test('the server takes up sagas where the database gives its sessions another role', async () => {
+  await sql(first, 'create role keeper')
+  await sql(first, 'create database kept owner keeper')
+  await sql(first, 'alter database kept set role = keeper')
+  const run = (text: string) => sql(first, `set role none; ${text}`, { database: 'kept' })
+  await run(`select alopex_enable('sagas'); select alopex.saga_start('${JSON.stringify([step(urlOf(second))])}')`)
+  await expect.poll(() => run('select state from alopex.sagas'), { timeout: 5000 }).toEqual([['committed']])
+})
+
 test("only a superuser's steps are trusted for their address", async () => {
   await sql(first, 'create role starter login bypassrls; grant all on all tables in schema alopex to starter')
   const asStarter = (text: string) => sql(first, text, { user: 'starter' })
