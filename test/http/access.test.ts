@@ -204,6 +204,22 @@ test("nor does one that waits while a lesser role's trigger is made", async () =
   expect(await there('select is_called, (select count(*)::int from alopex.kv) from ran')).toEqual([[false, 0]])
 })
 
+test("nor a lesser role's trigger behind a foreign key, nor its domain with a function's name", async () => {
+  await sql(plain, 'create database reached')
+  const run = (text: string) => sql(plain, text, { database: 'reached' })
+  const status = async (line: string) => (await http(plain, `${line}database=reached`)).status
+  await run(`select alopex_enable('kv'), alopex_enable('sagas');
+    grant all on alopex.kv to open; grant create on schema public, alopex to open; set role open;
+    create table tags (key text primary key references alopex.kv on delete cascade);
+    create table notes (key text references tags on delete set null);
+    create function noted() returns trigger language plpgsql as 'begin return new; end';
+    create trigger as_owner before update on notes for each row execute function noted()`)
+  expect([await status('DELETE /kv?key=a&'), await status('GET /v1/saga/0123abcd?')]).toEqual([200, 404])
+  await run(`set role open; create trigger as_caller after update on notes for each row execute function noted();
+    create domain alopex.saga as text`)
+  expect([await status('DELETE /kv?key=a&'), await status('GET /v1/saga/0123abcd?')]).toEqual([403, 403])
+})
+
 test('a number is no string, however long', async () => {
   for (const [path, body] of [
     ['/kv/batch', '{"operations":[{"op":"put","key":1e999,"value":1}]}'],

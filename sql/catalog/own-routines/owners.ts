@@ -4,7 +4,7 @@
  */
 
 import type { Oid } from '../../../storage/keys/brand.ts'
-import type { Catalog } from '../catalog.ts'
+import type { Catalog, RelationRow } from '../catalog.ts'
 import { Derived } from '../derived.ts'
 import { OWN_SCHEMA } from './enable.ts'
 
@@ -28,11 +28,30 @@ function search(catalog: Catalog, prefix: string): string | undefined {
     namespace === schema.oid && name.startsWith(prefix)
   if (isLesser(schema)) return `the schema ${OWN_SCHEMA} is not a superuser's`
   const relations = [...catalog.ownAll('relation')].filter(isPart)
-  const owned = [...relations, ...[...catalog.ownAll('function')].filter(isPart)].find(isLesser)
+  // A call with one argument is taken for a cast where a domain has the function's name, and runs the domain's checks.
+  const domains = [...catalog.ownAll('type')].filter(({ kind }) => kind === 'd')
+  const owned = [...relations, ...catalog.ownAll('function'), ...domains].filter(isPart).find(isLesser)
   if (owned !== undefined) return `${OWN_SCHEMA}.${owned.name} is not a superuser's`
-  // A trigger has no owner, and its condition can call anything.
-  const trigger = relations
+  // A foreign key acts as its table's owner, but AFTER triggers fire later, as whoever has deleted. Other features delete nothing.
+  const later = (prefix === 'kv' ? reachedByDelete(catalog, relations) : [])
     .flatMap(({ triggers = [] }) => triggers)
-    .find((each) => each.when !== undefined || isLesser(catalog.function(each.function)!))
+    .filter(({ timing, operations }) => timing === 'after' && operations.some((each) => each !== 'truncate'))
+  // A trigger has no owner, and its condition can call anything.
+  const trigger = [...relations.flatMap(({ triggers = [] }) => triggers), ...later].find(
+    (each) => each.when !== undefined || isLesser(catalog.function(each.function)!),
+  )
   return trigger && `the trigger "${trigger.name}" has a condition, or a function that is not a superuser's`
+}
+
+/** The tables that foreign keys may change when rows of these are deleted. */
+function reachedByDelete(catalog: Catalog, tables: readonly RelationRow[]): readonly RelationRow[] {
+  const reached = new Map<Oid, RelationRow>()
+  const follow = ({ oid }: RelationRow, ...events: readonly ('onDelete' | 'onUpdate')[]): void => {
+    for (const { table, constraint } of catalog.referencing(oid))
+      if (events.some((event) => !['no-action', 'restrict'].includes(constraint.foreignKey![event])))
+        reached.set(table.oid, table)
+  }
+  for (const table of tables) follow(table, 'onDelete')
+  for (const table of reached.values()) follow(table, 'onDelete', 'onUpdate')
+  return [...reached.values()]
 }
