@@ -5,6 +5,7 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Catalog, ColumnRow, RelationRow } from '../catalog.ts'
+import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../descriptors/subscription-schema.ts'
 import { LANGUAGE } from '../languages.ts'
 import { isTemporarySchema } from '../names.ts'
 import { type AclObject, aclAllows, defaultAcl } from './acl.ts'
@@ -61,9 +62,17 @@ export function securable(catalog: Catalog, kind: AclObject, object: Oid): Secur
     kind: relation?.kind === 'S' ? 'sequence' : kind,
     owner: row.owner,
     acl: row.acl,
-    system: relation?.virtual === true && relation.namespace === PG_CATALOG,
+    system: relation !== undefined && isSystemTable(catalog, relation),
   }
 }
+
+/** Subscriptions count too: the server does what their rows say, as a superuser. */
+const isSystemTable = (catalog: Catalog, { virtual, namespace, name, owner }: RelationRow): boolean =>
+  virtual === true
+    ? namespace === PG_CATALOG
+    : name === SUBSCRIPTION_TABLE &&
+      catalog.namespace(namespace)?.name === SUBSCRIPTION_SCHEMA &&
+      isSuperuser(catalog, owner)
 
 function rowOf(
   catalog: Catalog,
