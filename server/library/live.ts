@@ -63,6 +63,7 @@ async function* inSessions<R>(
       return
     } catch (error) {
       const most = (error as NodeJS.ErrnoException).code === '57P03' ? STARTING_MS / AGAIN_MS : FAILURES_MAX
+      if (hasMoved(error as Error)) throw error
       if (!(isCutOff(error as Error) || hasOtherTypes(error as Error)) || ++failures > most) throw error
     }
   }
@@ -70,6 +71,9 @@ async function* inSessions<R>(
 
 const isCutOff = ({ code = '', message }: NodeJS.ErrnoException): boolean =>
   /^(57P0[13]|ECONN\w+|EPIPE|ENOENT)$/.test(code) || /^Connection terminated|is not queryable$/.test(message)
+
+/** To another server: waiting would only leave the program with old rows. */
+const hasMoved = ({ message }: Error): boolean => /^database ".*" has moved to /s.test(message)
 
 const hasOtherTypes = ({ message }: Error): boolean =>
   /^cached plan must not change (result|parameter) type$/.test(message)

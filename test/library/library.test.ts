@@ -58,6 +58,21 @@ test('a live query goes on when its columns change', async () => {
   expect((await rows.next()).value).toEqual([{ a: 1, b: 2 }])
 })
 
+test('a live query tells that its database has moved', async () => {
+  const db = await open()
+  const rows = db.live('SELECT 1')
+  await rows.next()
+  const toItsEnd = async () => {
+    for await (const each of rows) expect(each).toHaveLength(1)
+  }
+  const told = expect(toItsEnd()).rejects.toMatchObject({ code: '57P03', message: expect.stringContaining('there:1') })
+  await db
+    .execute(`BEGIN; ALTER DATABASE alopex SET alopex.moved_to = 'there:1'; COMMIT;
+    SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid()`)
+    .catch((error) => expect(error.code).toBe('57P03'))
+  await told
+})
+
 test('a live query follows the roles that its policies ask for', async () => {
   const db = await open()
   await db.execute(`CREATE ROLE clerk; CREATE TABLE t AS SELECT 1 AS a; ALTER TABLE t ENABLE ROW LEVEL SECURITY;
