@@ -2,7 +2,7 @@
 
 import type pg from 'pg'
 import { OWN_SCHEMA, RELATIONS } from '../../server/transfer/changes/tables.ts'
-import { IS_MADE_AS_HEIR, NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
+import { INVALID_INDEXES, IS_MADE_AS_HEIR, NOT_OF_EXTENSION } from '../../server/transfer/schema.ts'
 import { EXPORTED, IS_SUPPORT, MIGRATED } from '../../server/transfer/supports.ts'
 import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-schema.ts'
 import { OBJECTS, ROUTINES, TYPES } from './definitions.ts'
@@ -31,6 +31,7 @@ const notCarried = (by: string) => ({
   'tables that were put into pg_catalog': `pg_class WHERE oid >= 16384 AND relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`,
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
+  'invalid indexes': INVALID_INDEXES,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
   aggregates: `${ROUTINES} AND prokind IN ('a', 'w') AND NOT ${IS_SUPPORT.aggregate('p.oid', by)}`,
   'range types': `${TYPES} AND typtype = 'r' AND NOT ${IS_SUPPORT.range('t.oid', by)}`,

@@ -166,6 +166,11 @@ const IS_CARRIED_FOREIGN_KEY = `conparentid = 0 AND ($1::oid[] IS NULL OR confre
 const FROM_HEIRS = `${FROM_TABLES} JOIN pg_inherits ON inhrelid = c.oid JOIN (SELECT c.oid, ${NAME} AS name ${FROM_TABLES}) p ON p.oid = inhparent
   WHERE nspname ${OWN} AND $1::oid[] IS NULL`
 
+/** What a failed CREATE INDEX CONCURRENTLY has left: the rows may not fit it. Like a dump, an export leaves these out. */
+export const INVALID_INDEXES = `pg_index v JOIN pg_class w ON w.oid = v.indexrelid
+  WHERE NOT v.indisvalid AND w.relkind = 'i' AND w.relpersistence <> 't' AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = w.oid)`
+const notInvalid = (oid: string): string => `${oid} NOT IN (SELECT w.oid FROM ${INVALID_INDEXES})`
+
 const AFTER = [
   `SELECT format(CASE WHEN relispartition THEN 'ALTER TABLE %s ATTACH PARTITION %s %s' ELSE 'ALTER TABLE %2$s INHERIT %1$s' END, p.name, ${NAME}, pg_get_expr(relpartbound, c.oid))
      ${FROM_HEIRS} AND relkind IN ('r', 'p') AND NOT ${IS_HEIR} ORDER BY c.oid, inhseqno`,
@@ -174,8 +179,8 @@ const AFTER = [
      FROM pg_constraint k JOIN (SELECT t.oid, nspname, typname ${FROM_TYPES}) d ON d.oid = contypid WHERE NOT convalidated ORDER BY k.oid`,
   `SELECT c.oid, pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind IN ('r', 'p') AND relpersistence <> 't' AND ${ASKED}
-       AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x')) ORDER BY indexrelid`,
-  `SELECT format('ALTER INDEX %s ATTACH PARTITION %s', p.name, ${NAME}) ${FROM_HEIRS} AND relkind IN ('i', 'I') ORDER BY c.oid`,
+       AND NOT EXISTS (SELECT FROM pg_constraint WHERE conindid = indexrelid AND contype IN ('p', 'u', 'x')) AND ${notInvalid('i.indexrelid')} ORDER BY indexrelid`,
+  `SELECT format('ALTER INDEX %s ATTACH PARTITION %s', p.name, ${NAME}) ${FROM_HEIRS} AND relkind IN ('i', 'I') AND ${notInvalid('c.oid')} ORDER BY c.oid`,
   `${CONSTRAINTS} AND contype = 'f' AND ${IS_CARRIED_FOREIGN_KEY} ORDER BY k.oid`,
   `SELECT d.refobjid, format('ALTER SEQUENCE %I.%I OWNED BY %s.%I', n.nspname, s.relname, (SELECT ${NAME} ${FROM_TABLES} WHERE c.oid = d.refobjid), attname)
      FROM pg_attribute, ${SEQUENCES} AND d.deptype = 'a' AND attrelid = d.refobjid AND attnum = d.refobjsubid ORDER BY s.oid`,
@@ -190,7 +195,7 @@ const AFTER = [
        CASE WHEN relispopulated THEN pg_get_viewdef(c.oid) ELSE rtrim(pg_get_viewdef(c.oid), ';') || ' WITH NO DATA' END)
      ${FROM_TABLES} WHERE relkind = 'm' AND nspname ${OWN} AND $1::oid[] IS NULL ORDER BY c.oid`,
   `SELECT pg_get_indexdef(indexrelid) FROM pg_index i JOIN pg_class c ON c.oid = indrelid JOIN pg_namespace n ON n.oid = relnamespace
-     WHERE nspname ${OWN} AND relkind = 'm' AND $1::oid[] IS NULL ORDER BY indexrelid`,
+     WHERE nspname ${OWN} AND relkind = 'm' AND $1::oid[] IS NULL AND ${notInvalid('i.indexrelid')} ORDER BY indexrelid`,
   `SELECT pg_get_triggerdef(g.oid) FROM pg_trigger g JOIN pg_class c ON c.oid = tgrelid JOIN pg_namespace n ON n.oid = relnamespace
      WHERE nspname ${OWN} AND relkind <> 'f' AND relpersistence <> 't' AND NOT tgisinternal AND tgparentid = 0 AND $1::oid[] IS NULL ORDER BY g.oid`,
 ]
@@ -198,7 +203,7 @@ const AFTER = [
 const STORED = `nspname ${OWN} AND relkind IN ('r', 'p', 'm') AND relpersistence <> 't' AND ${ASKED}`
 const ALTER = `format('ALTER %s %s', CASE relkind WHEN 'm' THEN 'MATERIALIZED VIEW' ELSE 'TABLE ONLY' END, ${NAME})`
 const COLUMNS = `${FROM_TABLES} JOIN pg_attribute ON attrelid = c.oid AND attnum > 0 AND NOT attisdropped`
-const INDEXES = `${FROM_TABLES} JOIN pg_index ON indrelid = c.oid JOIN (SELECT oid, relname AS index FROM pg_class) x ON x.oid = indexrelid`
+const INDEXES = `${FROM_TABLES} JOIN pg_index ON indrelid = c.oid JOIN (SELECT oid, relname AS index FROM pg_class) x ON x.oid = indexrelid AND ${notInvalid('x.oid')}`
 const STATISTICS = `${FROM_TABLES} JOIN pg_statistic_ext x ON stxrelid = c.oid`
 const STATISTICS_NAME = `format('%s.%I', stxnamespace::regnamespace, stxname)`
 /** PostgreSQL 15.20 keeps a version number of its own among them, which no statement can set. */
@@ -239,7 +244,7 @@ const COMMENTS = [
   comments(
     'pg_class',
     `SELECT c.oid, CASE relkind WHEN 'v' THEN 'VIEW ' WHEN 'm' THEN 'MATERIALIZED VIEW ' WHEN 'S' THEN 'SEQUENCE ' WHEN 'i' THEN 'INDEX ' WHEN 'I' THEN 'INDEX '
-       WHEN 'c' THEN 'TYPE ' ELSE 'TABLE ' END || ${NAME} ${FROM_TABLES} WHERE ${COMMENTED}`,
+       WHEN 'c' THEN 'TYPE ' ELSE 'TABLE ' END || ${NAME} ${FROM_TABLES} WHERE ${COMMENTED} AND ${notInvalid('c.oid')}`,
   ),
   `SELECT c.oid, format('COMMENT ON COLUMN %s.%I IS %L', ${NAME}, attname, description) ${COLUMNS} JOIN pg_description ON objoid = c.oid AND objsubid = attnum
      WHERE classoid = 'pg_class'::regclass AND ${COMMENTED} ORDER BY c.oid, attnum`,

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
+import { leftByExport } from '../../cluster-cli/migrate/left-behind.ts'
 import { exportTables } from '../../server/transfer/export.ts'
 import { importTables } from '../../server/transfer/import.ts'
 import { withClient } from '../../server/transfer/place.ts'
@@ -50,5 +51,29 @@ test.each([
   })
   await withClient(MEMORY, async (client) => {
     expect([await importTables(client, { from: to }, QUIET), await stateOf(client)]).toEqual(exported)
+  })
+})
+
+test('an index that a failed build has left invalid stays behind, as in a dump', { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-early-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const to = join(folder, 'export.parquet')
+  await withClient(MEMORY, async (client) => {
+    await client.query(`SET search_path = public; CREATE TABLE t (id int PRIMARY KEY, email text); CREATE INDEX kept ON t (email);
+      INSERT INTO t VALUES (1, 'a'), (2, 'a'); CREATE MATERIALIZED VIEW m AS TABLE t; COMMIT`)
+    for (const table of ['t', 'm']) {
+      const build = client.query(`CREATE UNIQUE INDEX CONCURRENTLY ${table}_failed ON ${table} (lower(email))`)
+      await expect(build).rejects.toMatchObject({ code: '23505' })
+    }
+    await client.query(
+      `BEGIN; COMMENT ON INDEX t_failed IS 'once'; ALTER INDEX t_failed ALTER 1 SET STATISTICS 5; SET search_path = ''`,
+    )
+    expect(await leftByExport(client)).toContain('invalid indexes')
+    await exportTables(client, { to }, QUIET)
+  })
+  await withClient(MEMORY, async (client) => {
+    await importTables(client, { from: to }, QUIET)
+    const { rows } = await client.query("SELECT indexname FROM pg_indexes WHERE schemaname = 'public' ORDER BY 1")
+    expect(rows).toEqual([{ indexname: 'kept' }, { indexname: 't_pkey' }])
   })
 })
