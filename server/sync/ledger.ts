@@ -192,17 +192,13 @@ export class Ledger {
    * may have made writes since, whose numbers must not be used again; it may take a new id too.
    */
   async identify(path: string, wanted: string | undefined): Promise<Identity> {
-    await this.database.transaction(
-      async (sql) => {
-        await sql.execute(OWN_PATH)
-        await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
-        await makeSchema(sql)
-        const pairs = "SELECT FROM pg_attribute WHERE attrelid = 'alopex_sync.peers'::regclass AND attname = 'pairs'"
-        if ((await sql.query(pairs)).length === 0)
-          await sql.execute(`ALTER TABLE alopex_sync.peers ADD ${PAIRS_COLUMN}`)
-      },
-      { isolation: 'read committed' },
-    )
+    await this.database.transaction(async (sql) => {
+      await sql.execute(OWN_PATH)
+      await sql.execute("SELECT pg_advisory_xact_lock(hashtext('alopex_sync'), 0)")
+      await makeSchema(sql)
+      const pairs = "SELECT FROM pg_attribute WHERE attrelid = 'alopex_sync.peers'::regclass AND attname = 'pairs'"
+      if ((await sql.query(pairs)).length === 0) await sql.execute(`ALTER TABLE alopex_sync.peers ADD ${PAIRS_COLUMN}`)
+    })
     const [{ version, oid }] = (await this.database.query('SELECT version, tableoid AS oid FROM alopex_sync.node')) as [
       { version: number; oid: number },
     ]

@@ -147,11 +147,11 @@ export class Transaction {
     return this.#atSnapshot.of(newest, this.#missedAt ?? snapshot, young, txn.hiddenFrom)
   }
   /**
-   * What system tables show, if not `catalog`: pg_dump counts on their being as of one moment. Own changes are made to the newest
-   * descriptors, and would not fit among older ones.
+   * What system tables show, if not `catalog`: pg_dump counts on their being as of one moment. Who may write sees the present:
+   * rows are written by the newest descriptors, and sync's triggers and exports ask for those.
    */
   get shownCatalog(): CatalogView | undefined {
-    return this.hasCatalogChanges ? undefined : this.firstCatalog
+    return this.isSetReadOnly && !this.hasCatalogChanges ? this.firstCatalog : undefined
   }
   /** An index has entries for the newest rows: it does not serve this transaction's snapshot if that shows others. */
   noteFilled(table: RelationRow, index: RelationRow): void {

@@ -103,7 +103,7 @@ test('system tables are seen as the exporting transaction sees them', async () =
   await runScript(first, 'begin isolation level repeatable read;\n')
   const name = (await lines(first, 'select pg_export_snapshot()')).at(-1)!
   await runScript(second, 'create table later ();\n')
-  await runScript(second, `begin isolation level repeatable read;\nset transaction snapshot '${name}';\n`)
+  await runScript(second, `begin isolation level repeatable read read only;\nset transaction snapshot '${name}';\n`)
   expect((await lines(second, "select count(*) from pg_class where relname = 'later'")).at(-1)).toBe('0')
   for (const session of [first, second]) await runScript(session, 'commit;\n')
 })

@@ -16,19 +16,6 @@ export const OWN_SCHEMA_MARK = 'not_a_user_schema'
 /** Of advisory locks that these routines take, the first key: "alop". The second: 1 enabling, 2 the ledger's tip. */
 const LOCKS = 1_634_496_368
 
-/** Asked behind the script too: until that has changed the catalog, system tables may be those of an older snapshot. */
-const SAGAS_OWNERS = `IF feature = 'sagas' AND NOT (SELECT rolsuper FROM pg_roles JOIN pg_namespace n ON nspowner = pg_roles.oid WHERE nspname = 'alopex') THEN
-    RAISE object_not_in_prerequisite_state USING MESSAGE = 'for sagas the schema alopex must belong to a superuser',
-      HINT = 'ALTER SCHEMA alopex OWNER TO CURRENT_USER';
-  END IF;
-  IF feature = 'sagas' AND EXISTS (
-    SELECT FROM (SELECT relnamespace, relname, relowner FROM pg_class UNION ALL SELECT pronamespace, proname, proowner FROM pg_proc) part (place, called, keeper)
-    JOIN pg_roles r ON r.oid = keeper WHERE place = to_regnamespace('alopex')::oid AND called LIKE 'saga%' AND NOT r.rolsuper
-  ) THEN
-    RAISE object_not_in_prerequisite_state USING MESSAGE = 'all tables and functions alopex.saga… must belong to superusers',
-      HINT = 'Drop those that another role has made.';
-  END IF;`
-
 export const ENABLE: BuiltinFunction = {
   oid: 15_945,
   name: 'alopex_enable',
@@ -52,11 +39,20 @@ BEGIN
     GRANT USAGE ON SCHEMA alopex TO PUBLIC;
     CREATE VIEW alopex.${OWN_SCHEMA_MARK} AS SELECT 'While this view is here, "$user" in search_path does not mean this schema.'::text AS note;
   END IF;
-  ${SAGAS_OWNERS}
+  IF feature = 'sagas' AND NOT (SELECT rolsuper FROM pg_roles JOIN pg_namespace n ON nspowner = pg_roles.oid WHERE nspname = 'alopex') THEN
+    RAISE object_not_in_prerequisite_state USING MESSAGE = 'for sagas the schema alopex must belong to a superuser',
+      HINT = 'ALTER SCHEMA alopex OWNER TO CURRENT_USER';
+  END IF;
+  IF feature = 'sagas' AND EXISTS (
+    SELECT FROM (SELECT relnamespace, relname, relowner FROM pg_class UNION ALL SELECT pronamespace, proname, proowner FROM pg_proc) part (place, called, keeper)
+    JOIN pg_roles r ON r.oid = keeper WHERE place = to_regnamespace('alopex')::oid AND called LIKE 'saga%' AND NOT r.rolsuper
+  ) THEN
+    RAISE object_not_in_prerequisite_state USING MESSAGE = 'all tables and functions alopex.saga… must belong to superusers',
+      HINT = 'Drop those that another role has made.';
+  END IF;
   IF feature = 'kv' THEN ${KEY_VALUE_SCRIPT}
   ELSIF feature = 'ledger' THEN ${LEDGER_SCRIPT.replace('@lock@', `${LOCKS}, 2`)}
   ELSIF feature = 'sagas' THEN ${SAGAS_SCRIPT}
-  ${SAGAS_OWNERS}
   ELSE ${GRAPH_SCRIPT}
   END IF;
   PERFORM set_config('client_min_messages', callers_level, true);
