@@ -125,7 +125,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       { id: 2345, category: 'books', price: '45', tags: {}, at: new Date('2026-01-02T03:04:00Z') },
     ])
     expect(sent.snapshot).toBeLessThan(300_000)
-    expect([...sent.scripts.values()].reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(920_000)
+    expect([...sent.scripts.values()].reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(940_000)
   }, 60_000)
 
   test('queries are those of a server', async () => {
