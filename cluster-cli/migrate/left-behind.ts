@@ -31,7 +31,6 @@ const notCarried = (by: string) => ({
   'tables that were put into pg_catalog': `pg_class WHERE oid >= 16384 AND relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`,
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
-  'invalid indexes': INVALID_INDEXES,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,
   aggregates: `${ROUTINES} AND prokind IN ('a', 'w') AND NOT ${IS_SUPPORT.aggregate('p.oid', by)}`,
   'range types': `${TYPES} AND typtype = 'r' AND NOT ${IS_SUPPORT.range('t.oid', by)}`,
@@ -65,6 +64,7 @@ const notCarried = (by: string) => ({
 })
 
 const NOT_MIGRATED = {
+  'invalid indexes': INVALID_INDEXES,
   'comments on the database or on roles': `pg_shdescription WHERE objoid >= 16384
     AND (classoid = 'pg_authid'::regclass OR objoid = (SELECT oid FROM pg_database WHERE datname = current_database()))`,
 }

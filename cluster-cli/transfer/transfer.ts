@@ -59,7 +59,7 @@ export function addTransfer(
       const { exportTables, leftByExport, progress, requireStore, untilHeld, withClient } = await load()
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
-      const { tables, rows, left, unreadSequences, required, isUnsteady } = await withClient(
+      const { tables, rows, left, unreadSequences, invalidIndexes, required, isUnsteady } = await withClient(
         whereOf(from, server),
         async (client) => ({
           ...(await untilHeld(client, () => exportTables(client, options, progress))),
@@ -72,6 +72,8 @@ export function addTransfer(
         process.stderr.write('warning: definitions kept changing during the export: check that it imports\n')
       for (const name of required ?? [])
         process.stderr.write(`not exported: ${name}, which has to be there before an import\n`)
+      for (const name of invalidIndexes ?? [])
+        process.stderr.write(`not exported: the index ${name}, which is invalid\n`)
       for (const name of unreadSequences ?? [])
         process.stderr.write(`not exported: the position of ${name}, which takes SELECT on it. It will begin anew\n`)
     })

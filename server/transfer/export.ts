@@ -21,6 +21,7 @@ import { needsFinder, withNeeds } from './needs.ts'
 import type { Progress } from './progress.ts'
 import {
   type Found,
+  invalidIndexesOf,
   partitionedTablesOf,
   type Schema,
   schemaOf,
@@ -62,6 +63,8 @@ export interface Exported {
   readonly rows: number
   /** The role may not read their positions: after an import they begin anew. */
   readonly unreadSequences?: readonly string[]
+  /** Failed builds have left them: they stay behind. */
+  readonly invalidIndexes?: readonly string[]
   /** What the named tables use, and an import has to find in its target. */
   readonly required?: readonly string[]
   /** Definitions kept changing while they were read, so they may not fit each other. */
@@ -95,6 +98,7 @@ export async function exportTables(
   const needs = hasSchema && !isWhole ? await needsOf(tables) : []
   const required = needs.filter(({ before }) => before.length === 0).map(({ name }) => name)
   const unreadSequences = hasSchema ? await unreadSequencesOf(client, [...tables, ...needs], isWhole) : []
+  const invalidIndexes = hasSchema ? await invalidIndexesOf(client, tables, isWhole) : []
   let isUnsteady = false
   const schemaOfAll = async (): Promise<Schema> => {
     if (!isWhole || !hasSchema) return withNeeds(await schemaOf(client, tables, false), needs)
@@ -154,6 +158,7 @@ export async function exportTables(
     tables: tables.length,
     rows,
     ...(unreadSequences.length > 0 && { unreadSequences }),
+    ...(invalidIndexes.length > 0 && { invalidIndexes }),
     ...(required.length > 0 && { required }),
     ...(isUnsteady ? { isUnsteady } : {}),
   }

@@ -375,6 +375,16 @@ export async function unreadSequencesOf(
   return (await rowsOf(client, UNREAD_SEQUENCES, isWhole ? null : asked.map(({ oid }) => oid))).flat() as string[]
 }
 
+/** The names of those that `schemaOf` leaves out. */
+export async function invalidIndexesOf(
+  client: pg.ClientBase,
+  tables: readonly Found[],
+  isWhole: boolean,
+): Promise<readonly string[]> {
+  const text = `SELECT w.oid::regclass::text FROM ${INVALID_INDEXES} AND ($1::oid[] IS NULL OR v.indrelid = ANY ($1)) ORDER BY w.oid`
+  return (await rowsOf(client, text, isWhole ? null : tables.map(({ oid }) => oid))).flat() as string[]
+}
+
 /** Gives `schemaOf` for each of them alone. A query reads whole catalogs, so it is asked for all at once, and again only where that does not tell. */
 export function schemasApart(client: pg.ClientBase, tables: readonly Found[]): (table: Found) => Promise<Schema> {
   const all = tables.map(({ oid }) => oid)

@@ -4,7 +4,6 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
-import { leftByExport } from '../../cluster-cli/migrate/left-behind.ts'
 import { exportTables } from '../../server/transfer/export.ts'
 import { importTables } from '../../server/transfer/import.ts'
 import { withClient } from '../../server/transfer/place.ts'
@@ -68,8 +67,9 @@ test('an index that a failed build has left invalid stays behind, as in a dump',
     await client.query(
       `BEGIN; COMMENT ON INDEX t_failed IS 'once'; ALTER INDEX t_failed ALTER 1 SET STATISTICS 5; SET search_path = ''`,
     )
-    expect(await leftByExport(client)).toContain('invalid indexes')
-    await exportTables(client, { to }, QUIET)
+    const named = await exportTables(client, { to: join(folder, 't.parquet'), tables: ['public.t'] }, QUIET)
+    expect(named.invalidIndexes).toEqual(['public.t_failed'])
+    expect((await exportTables(client, { to }, QUIET)).invalidIndexes).toEqual(['public.t_failed', 'public.m_failed'])
   })
   await withClient(MEMORY, async (client) => {
     await importTables(client, { from: to }, QUIET)
