@@ -16,8 +16,20 @@ import type { Execution, MutableRow } from '../operator.ts'
 
 export type WindowPlan = Extract<Plan, { kind: 'window' }>
 
-/** Whole partitions one behind the other, and their peer groups. Positions and groups are counted through all of them. */
+/** What is gone of a partition that is worked off in pieces. */
+export interface Gone {
+  readonly rows: number
+  readonly groups: number
+}
+export const NONE_GONE: Gone = { rows: 0, groups: 0 }
+
+/** Partitions one behind the other, and their peer groups. Positions and groups are counted through all of them. */
 export interface Stretch {
+  /** Of the first partition. */
+  readonly gone: Gone
+  /** Results are wanted for the rows [first, end). The others are those of other pieces, which these look at. */
+  readonly first: number
+  readonly end: number
   readonly rows: readonly MutableRow[]
   /** First row of each partition, and the number of rows at the end. */
   readonly partitionStart: readonly number[]
@@ -28,12 +40,13 @@ export interface Stretch {
 }
 
 /** The rows [from, to) of a stretch. */
-export interface Partition extends Omit<Stretch, 'partitionStart'> {
+export interface Partition extends Omit<Stretch, 'partitionStart' | 'first' | 'end'> {
   readonly from: number
   readonly to: number
 }
 
-export const partitionAt = ({ rows, partitionStart, groupOf, groupStart }: Stretch, at: number): Partition => ({
+export const partitionAt = ({ gone, rows, partitionStart, groupOf, groupStart }: Stretch, at: number): Partition => ({
+  gone: at === 0 ? gone : NONE_GONE,
   rows,
   groupOf,
   groupStart,

@@ -1,6 +1,7 @@
 /**
  * Window functions over input sorted by partition and order keys: a partition has in memory what they read of its rows, and each
- * call gives one column of results. Small partitions are worked off together, as many as a batch completes.
+ * call gives one column of results. Small partitions are worked off together, as many as a batch completes, and long ones in
+ * pieces where the calls allow it (window-reach.ts).
  *
  * An aggregate over a frame that only grows is stepped forward; over one that slides, rows are taken out again when the
  * aggregate can (`inverse`), else it is computed anew for each frame that differs from the one before.
@@ -22,7 +23,7 @@ import {
   Pause,
   type RowBatch,
   SLICE_OVER,
-  type Steps,
+  type Step,
 } from '../operator.ts'
 import { Pace } from '../pace.ts'
 import { sameRows } from '../same.ts'
@@ -32,12 +33,14 @@ import {
   type Frames,
   framePositions,
   frameSpans,
+  NONE_GONE,
   type Partition,
   partitionAt,
   type Stretch,
   type WindowPlan,
 } from './frame.ts'
 import { Passengers, passengerColumns } from './passengers.ts'
+import { compileReach, pieceEnd } from './window-reach.ts'
 
 type Call = WindowPlan['calls'][number]
 /** Fills in one call's value for each row. Where they weigh much, it yields how many are ready, for those to be handed on first. */
@@ -65,6 +68,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
     call.aggregate ? compileFrameAggregate(plan, call, env) : compileWindowFunction(plan, call, env),
   )
   const carried = passengerColumns(plan)
+  const reachOf = compileReach(plan, env)
   return {
     *run(x) {
       const samePartition = partition(x)
@@ -74,6 +78,10 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
       /** Of the partition that may go on. */
       let rows: MutableRow[] = []
       let own = 0
+      const reach = reachOf(x)
+      let gone = NONE_GONE
+      /** So many of `rows` are handed on, and only looked back at. */
+      let first = 0
       try {
         for (const step of input.run(x)) {
           if (step instanceof Pause) {
@@ -83,7 +91,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
           own += ownBytes(step, rows.at(-1))
           if (passengers === undefined && carried.length > 0 && outgrowsHeap(x, own)) {
             passengers = new Passengers(x, carried)
-            yield* passengers.takeFrom(rows)
+            yield* passengers.takeFrom(rows.slice(first))
             memory.bytes = 0
             memory.addRows(rows)
           }
@@ -94,11 +102,25 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
             const whole = rows
             rows = whole.splice(starts.at(-1)!)
             memory.bytes = own = 0
-            yield* withResults(run, whole, starts, passengers)
+            yield* withResults(run, { rows: whole, partitionStart: starts, gone, first, end: whole.length }, passengers)
+            gone = NONE_GONE
+            first = 0
+          }
+          const end = reach && pieceEnd(reach, rows, first, run.samePeers)
+          if (end !== undefined) {
+            const piece = { rows, partitionStart: [0, rows.length], gone, first, end }
+            const { groupOf } = yield* withResults(run, piece, passengers)
+            // One row stays in any case, to tell whether the next is of its partition.
+            const dropped = Math.max(0, end - Math.max(1, reach!.back))
+            gone = { rows: gone.rows + dropped, groups: gone.groups + groupOf[dropped]! }
+            rows = rows.slice(dropped)
+            first = end - dropped
+            memory.bytes = own = 0
           }
           if (x.sliceOver()) yield SLICE_OVER
         }
-        if (rows.length > 0) yield* withResults(run, rows, [0, rows.length], passengers)
+        const end = rows.length
+        if (end > first) yield* withResults(run, { rows, partitionStart: [0, end], gone, first, end }, passengers)
       } finally {
         passengers?.close()
       }
@@ -107,29 +129,30 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
 
   function* withResults(
     { x, samePeers, framesOf, columns }: Run,
-    rows: readonly MutableRow[],
-    partitionStart: readonly number[],
+    piece: Piece,
     passengers: Passengers | undefined,
-  ): Steps {
-    const stretch = yield* withPeers(x, rows, partitionStart, samePeers)
+  ): Generator<Step, Stretch, undefined> {
+    const stretch = yield* withPeers(x, piece, samePeers)
+    const { rows, first, end } = stretch
     let made: Frames | undefined
     const results = columns.map(() => nulls(rows.length))
     const filling = columns.map((column, k) => column(stretch, () => (made ??= framesOf(stretch)), results[k]!))
-    const ready = columns.map(() => 0)
-    for (let from = 0; from < rows.length; ) {
+    const ready = columns.map(() => first)
+    for (let from = first; from < end; ) {
       for (let k = 0; k < filling.length; k++) {
         while (ready[k] === from) {
           const { value } = filling[k]!.next()
           if (value instanceof Pause) yield value
-          else ready[k] = value ?? rows.length
+          else ready[k] = value ?? end
         }
       }
       if (x.sliceOver()) yield SLICE_OVER
-      const batch = takeBatch(rows, results, from, Math.min(rows.length, from + BATCH_ROWS, ...ready))
+      const batch = takeBatch(rows, results, from, Math.min(end, from + BATCH_ROWS, ...ready))
       from += batch.length
       if (passengers === undefined) yield batch
       else yield* passengers.restore(batch)
     }
+    return stretch
   }
 
   function takeBatch(rows: readonly MutableRow[], results: readonly Value[][], from: number, to: number): RowBatch {
@@ -147,6 +170,7 @@ interface Run {
   readonly columns: readonly Column[]
 }
 type Same = (a: Row, b: Row) => boolean
+type Piece = Omit<Stretch, 'groupOf' | 'groupStart'>
 
 /** Adds a batch to the rows of one partition; answers where partitions begin among them all. */
 function append(rows: MutableRow[], batch: RowBatch, samePartition: Same): number[] {
@@ -165,8 +189,7 @@ const goesByPosition = (call: Call, { catalog }: CompileEnv): boolean =>
 /** Peers are equal in the order keys; without an order all rows of a partition are. */
 function* withPeers(
   x: Execution,
-  rows: readonly MutableRow[],
-  partitionStart: readonly number[],
+  { gone, first, end, rows, partitionStart }: Piece,
   same: Same | undefined,
 ): Generator<Pause, Stretch, undefined> {
   const groupOf = new Int32Array(rows.length)
@@ -179,7 +202,7 @@ function* withPeers(
     if ((i & STEPS) === STEPS && x.sliceOver()) yield SLICE_OVER
   }
   groupStart.push(rows.length)
-  return { rows, partitionStart, groupOf, groupStart }
+  return { gone, first, end, rows, partitionStart, groupOf, groupStart }
 }
 
 function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (x: Execution) => Column {
@@ -203,8 +226,8 @@ function compileFrameAggregate(plan: WindowPlan, call: Call, env: CompileEnv): (
       const input = single ? only(row) : argsOf(row)
       return strict && (single ? input === null : (input as Row).includes(null)) ? undefined : input
     }
-    return (stretch, frames, results) =>
-      aggregateFrames({ plan, body, single, inputOf, pace }, stretch, frames, results)
+    const running: FrameAggregate = { plan, body, single, inputOf, pace, left: undefined }
+    return (stretch, frames, results) => aggregateFrames(running, stretch, frames, results)
   }
 }
 
@@ -216,16 +239,19 @@ interface FrameAggregate {
   readonly single: boolean
   readonly inputOf: (row: Row) => unknown
   readonly pace: Pace
+  /** What the last piece has left: the state, and so many of the partition's rows are in it. */
+  left: { readonly state: unknown; readonly rows: number } | undefined
 }
 
 /** No frame reaches into another partition, so each one's first is computed anew. */
 function* aggregateFrames(
-  { plan, body, single, inputOf, pace }: FrameAggregate,
+  aggregate: FrameAggregate,
   stretch: Stretch,
   framesOf: () => Frames,
   results: Value[],
 ): ReturnType<Column> {
-  const { rows } = stretch
+  const { plan, body, single, inputOf, pace, left } = aggregate
+  const { rows, gone, first } = stretch
   const frames = framesOf()
   // Each row's arguments once (a single one bare); undefined: the row takes no part.
   const inputs: unknown[] = []
@@ -244,13 +270,15 @@ function* aggregateFrames(
   const step = single ? stepOne : stepMany
   const inverse = body.inverse?.bind(body)
   const excludes = plan.exclude !== 'none'
-  let state = body.init()
+  // The frames of these rows begin among those that are gone, and go on from the last piece's state.
+  const continued = gone.rows > 0 && plan.start.kind === 'unbounded-preceding' ? stretch.partitionStart[1]! : 0
+  let state = continued > 0 ? left!.state : body.init()
   let result: Value = null
   let bytes = 0
-  let start = 0
-  let end = 0
-  for (let i = 0; i < rows.length; i++) {
-    const from = frames.start[i]!
+  let start = continued > 0 ? -1 : 0
+  let end = continued > 0 ? left!.rows - gone.rows : 0
+  for (let i = first; i < stretch.end; i++) {
+    const from = i < continued ? -1 : frames.start[i]!
     const to = frames.end[i]!
     if (excludes) {
       state = body.init()
@@ -258,7 +286,7 @@ function* aggregateFrames(
         step(at)
         if (pace.over()) yield SLICE_OVER
       }
-    } else if (i > 0 && from === start && to === end) {
+    } else if (i > first && from === start && to === end) {
       results[i] = result
       continue
     } else {
@@ -280,12 +308,13 @@ function* aggregateFrames(
     end = to
     results[i] = result = body.final(state)
     bytes += heldBytes(result)
-    if (bytes > BATCH_BYTES) {
+    if (bytes > BATCH_BYTES && i + 1 < stretch.end) {
       bytes = 0
       yield i + 1
     }
     if (pace.over()) yield SLICE_OVER
   }
+  aggregate.left = { state, rows: gone.rows + end }
 }
 
 /** What a window function sees: its arguments on any row of the partition. */
@@ -322,7 +351,7 @@ function* fillPartitions(
   for (let at = 0; at < stretch.partitionStart.length - 1; at++) {
     const p = partitionAt(stretch, at)
     const resultOf = begin(p)
-    for (let i = p.from; i < p.to; i++) {
+    for (let i = Math.max(p.from, stretch.first), to = Math.min(p.to, stretch.end); i < to; i++) {
       results[i] = resultOf(i)
       if ((i & 63) === 63 && x.sliceOver()) yield SLICE_OVER
     }
@@ -334,7 +363,7 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   window_row_number:
     ({ p }) =>
     (i) =>
-      i - p.from + 1,
+      p.gone.rows + i - p.from + 1,
   window_rank:
     ({ p }) =>
     (i) =>
@@ -342,7 +371,7 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
   window_dense_rank:
     ({ p }) =>
     (i) =>
-      p.groupOf[i]! - p.groupOf[p.from]! + 1,
+      p.gone.groups + p.groupOf[i]! - p.groupOf[p.from]! + 1,
   window_percent_rank:
     ({ p }) =>
     (i) =>
@@ -405,7 +434,7 @@ const WINDOW_FUNCTIONS: Readonly<Record<string, WindowFunction>> = {
 }
 
 const sizeOf = (p: Partition): number => p.to - p.from
-const rankOf = (p: Partition, i: number): number => p.groupStart[p.groupOf[i]!]! - p.from + 1
+const rankOf = (p: Partition, i: number): number => p.gone.rows + p.groupStart[p.groupOf[i]!]! - p.from + 1
 const valueAt = (scope: Scope, at: number | undefined): Value => (at === undefined ? null : scope.arg(0, at))
 
 function lastPosition({ plan, p, frames }: Scope, i: number): number | undefined {
