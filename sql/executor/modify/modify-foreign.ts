@@ -354,13 +354,12 @@ export class ForeignQueue {
       return
     }
     const operation = action === 'cascade' && now === undefined ? 'delete' : 'update'
-    const statement = fk.statement(action, now)
     const parts = fk.childParts
     const changing = new Map([fk, ...parts].map((each) => [this.table(each.childTable).triggers, each]))
     for (const [triggers, part] of changing) {
       if (triggers === undefined) continue
       triggers.assigned = new Set(part.changedColumns(action, now))
-      triggers.within = statement
+      triggers.within = fk.statement(action, now)
     }
     const whole = this.table(fk.childTable)
     if (whole.triggers !== undefined) yield* whole.triggers.begin(operation)
