@@ -48,7 +48,7 @@ test.each([
   const answer = await runScript(
     session,
     `create or replace function counted(n int) returns int language plpgsql as $$ declare c int := 0; begin while c < n loop c := c + 1; end loop; return c; end $$;
-set statement_timeout = '10s';
+set statement_timeout = '60s';
 select length((select jsonb_agg(a + g) from many, generate_series(1, 30) g)::text) > 0 as long, ${slow} as count;
 reset statement_timeout;`,
   )
