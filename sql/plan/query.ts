@@ -262,6 +262,8 @@ export type MergeAction = { readonly matched: boolean; readonly condition: Expre
 export interface Arbiters {
   /** Empty for DO NOTHING without a target: all of them. */
   readonly indexes: readonly Oid[]
+  /** What the target reads of the table or view that the statement names: it needs SELECT. Absent: ON CONSTRAINT, or no target. */
+  readonly named?: readonly number[]
   /** Where parameters have a say: an index counts if `where` implies its predicate. A column's place is its number. */
   readonly unproven?: { readonly where: Expression; readonly predicates: readonly (Expression | undefined)[] }
 }

@@ -18,7 +18,6 @@ import {
   securable,
 } from '../catalog/privileges/privileges.ts'
 import type { Assignment, Query } from '../plan/query.ts'
-import { nodesOf } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 
 export type { ViewAccess } from '../binder/binder.ts'
@@ -141,12 +140,11 @@ function useOf(query: Query, relation: number, catalog: Catalog): TableUse {
     return { selected: new Set(), inserted: undefined, updated: locked ? new Set() : undefined, isTarget: false }
   }
   const { onConflict } = modify
-  const arbiters = (onConflict?.indexes ?? []).flatMap((each) => {
-    const index = catalog.relation(each)?.index
-    // An exclusion constraint is named without its expressions.
-    const computed = nodesOf(index?.unique === true ? [index.keys, index.predicate] : [])
-    return [...(index?.keys ?? []), ...computed.filter((node) => node.kind === 'var')].map(({ column }) => column)
-  })
+  const arbiters =
+    onConflict?.named ??
+    (onConflict?.indexes ?? []).flatMap((index) =>
+      (catalog.relation(index)?.index?.keys ?? []).map((key) => key.column),
+    )
   const merge = modify.merge ?? []
   const assigned =
     onConflict?.kind === 'update'

@@ -117,11 +117,12 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
   })
   // A text that is only read may come before its index, as in a dump.
   if (found.length === 0 && b.mentions === undefined) throw noArbiter(b)
-  if (!isOpen) return { indexes: found }
+  const arbiters = { indexes: found, named: nodesOf(given).flatMap((e) => (e.kind === 'var' ? [e.column] : [])) }
+  if (!isOpen) return arbiters
   const predicates = found
     .map((each) => b.catalog.relation(each)!.index!.predicate)
     .map((e) => e && byNumbers(computed(b, e)))
-  return { indexes: found, unproven: { where: byNumbers(where), predicates } }
+  return { ...arbiters, unproven: { where: byNumbers(where), predicates } }
 }
 
 const noArbiter = (b: BindContext) =>

@@ -213,7 +213,7 @@ function throughView(
       ...each,
       column: column(each.column, false),
     })),
-    onConflict: conflict && movedConflict(replaceVars(conflict, moved), column),
+    onConflict: conflict && movedConflict({ ...replaceVars(conflict, moved), named: [] }, column),
     ...(conflict?.kind === 'update' &&
       condition !== undefined && {
         policies: [
