@@ -23,6 +23,11 @@ test.each(['waited for', 'cancelled'])('others go on while a detach is %s', asyn
     expect(await ask('alter table p detach partition p2 concurrently')).toContain('55000')
   }
   await ask('commit', 'reader')
+  if (ending === 'cancelled') {
+    expect(await ask(`create table p3 partition of p for values in ('leaves')`)).toContain('42P17')
+    await ask('create table p4 (k text)')
+    expect(await ask(`alter table p attach partition p4 for values in ('leaves')`)).toContain('42P17')
+  }
   expect(await (ending === 'cancelled' ? ask('alter table p detach partition p1 finalize') : detaching)).toContain(
     'ALTER TABLE',
   )

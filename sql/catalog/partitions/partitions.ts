@@ -77,11 +77,19 @@ export function partitionsOf(catalog: Catalog, table: RelationRow): Partitions {
   return partitions
 }
 
-function arranged(catalog: Catalog, table: RelationRow): Partitions {
+/** With one whose detach is pending: older transactions still use it, so its bound is not free yet. */
+export const boundsTaken = (catalog: Catalog, table: RelationRow): Partitions =>
+  catalog.children(table.oid).some(({ detaching }) => detaching)
+    ? arranged(catalog, table, true)
+    : partitionsOf(catalog, table)
+
+function arranged(catalog: Catalog, table: RelationRow, withPending = false): Partitions {
   const { partitioning } = table
   invariant(partitioning !== undefined, `${table.name} is partitioned`)
   const orders = partitioning.strategy === 'hash' ? [] : partitioning.keys.map((key) => keyOrder(catalog, key))
-  const children = catalog.children(table.oid).filter((child) => child.bound !== undefined && !catalog.isLeftOut(child))
+  const children = catalog
+    .children(table.oid)
+    .filter((child) => child.bound !== undefined && (withPending || !catalog.isLeftOut(child)))
   const fallback = children.find((child) => child.bound?.kind === 'default')
   const bounded = children.filter((child) => child !== fallback)
   const { all, find } = { range: byRange, list: byList, hash: byHash }[partitioning.strategy](bounded, orders)

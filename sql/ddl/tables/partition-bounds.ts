@@ -15,7 +15,7 @@ import {
   typeName,
 } from '../../binder/binder.ts'
 import type { PartitionBound, Partitioning, PartitionKey, RangeEnd, RelationRow } from '../../catalog/catalog.ts'
-import { compareEnds, type Partitions, partitionsOf } from '../../catalog/partitions/partitions.ts'
+import { boundsTaken, compareEnds, type Partitions } from '../../catalog/partitions/partitions.ts'
 import { partitionKeyTexts } from '../../catalog/print/partition-text.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
@@ -142,7 +142,7 @@ function fromExpression(ddl: Ddl, table: RelationRow, element: PartitionElem) {
 export function boundOf(ddl: Ddl, name: string, parent: RelationRow, spec: PartitionBoundSpec): PartitionBound {
   const b = binder(ddl)
   const { strategy } = parent.partitioning!
-  const others = partitionsOf(ddl.editor, parent)
+  const others = boundsTaken(ddl.editor, parent)
   if (spec.is_default === true) {
     if (strategy === 'hash') throw sqlError('42P16', 'a hash-partitioned table may not have a default partition')
     const { fallback } = others
