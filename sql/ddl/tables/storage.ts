@@ -13,10 +13,11 @@ import { isVectorIndex } from '../../access/vector-spec.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { buildIndex, rewriteTable as moveRows } from '../../executor/modify/modify-index.ts'
+import { ERRORS_OF_VALUES } from '../../executor/modify/modify-rows.ts'
 import type { MutableRow, Pause } from '../../executor/operator.ts'
 import { asOwner } from '../../routines/rights.ts'
 import { type Progress, reporting } from '../../session/statistics/progress.ts'
-import { type SqlError, sqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import { current, type Ddl, isUpgraded, update } from '../context.ts'
 import { indexProgress } from '../indexes/index-progress.ts'
@@ -109,6 +110,7 @@ export async function rewriteTable(
   after: RelationRow,
   convert?: (old: Row) => MutableRow,
   since = ddl.editor.mark(),
+  refill = refillIndex,
 ): Promise<RelationRow> {
   const columns = after.columns.map(({ missing: _, ...column }) => column)
   const next = withNewStorage(ddl, { ...after, columns })
@@ -131,15 +133,28 @@ export async function rewriteTable(
   ddl.session.hooks.ended.push((committed) => {
     if (committed) ddl.session.server.young.moved(next.storageId, ddl.session.kv.now(), 'statements')
   })
-  await fillInTurn(ddl, next.indexes, (index) => refillIndex(ddl, index))
+  await fillInTurn(ddl, next.indexes, (index) => refill(ddl, index))
   return current(ddl, after.oid)
 }
 
 /** The same for what leaves rows where they are in PostgreSQL, so that programs expect older snapshots to see them. */
-export async function reorderTable(...[ddl, before, ...rest]: Parameters<typeof rewriteTable>): Promise<void> {
-  const after = await rewriteTable(ddl, before, ...rest)
+export async function reorderTable(
+  ...[ddl, before, wanted, convert, since]: Parameters<typeof rewriteTable>
+): Promise<void> {
+  const after = await rewriteTable(ddl, before, wanted, convert, since, refillIfFitting)
   refuseOlderReaders(ddl, after)
   ddl.session.transaction.noteReordered(before, after)
+}
+
+/** An invalid index that the rows do not fit stays invalid, and without entries: PostgreSQL would not have touched it. */
+async function refillIfFitting(ddl: Ddl, index: RelationRow): Promise<void> {
+  try {
+    await refillIndex(ddl, index)
+  } catch (error) {
+    if (index.index!.valid || !(error instanceof SqlError && ERRORS_OF_VALUES.test(error.code))) throw error
+    removeStorage(ddl, current(ddl, index.oid))
+    update(ddl, { ...index, storageId: ddl.editor.nextStorageId() })
+  }
 }
 
 /** See session/young-indexes.ts. */

@@ -246,7 +246,7 @@ export class IndexRun {
 }
 
 /** Data exceptions, violated domains and what functions raise: they come again whenever the value does. */
-const ERRORS_OF_VALUES = /^(?:22|23|P0)/
+export const ERRORS_OF_VALUES = /^(?:22|23|P0)/
 const NO_ENTRIES: ReadonlySet<Key> = new Set()
 const LENGTHS: readonly Buffer[] = Array.from({ length: 256 }, (_, i) => Buffer.from([i]))
 
