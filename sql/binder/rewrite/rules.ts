@@ -12,22 +12,13 @@
  * PostgreSQL (manual, chapter 41).
  */
 
-import type {
-  DeleteStmt,
-  InsertStmt,
-  Node,
-  NotifyStmt,
-  RangeVar,
-  ResTarget,
-  SelectStmt,
-  UpdateStmt,
-} from '@pgsql/types'
+import type { DeleteStmt, InsertStmt, Node, NotifyStmt, ResTarget, SelectStmt, UpdateStmt } from '@pgsql/types'
 import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
-import { ruledConflict } from '../../catalog/descriptors/rules.ts'
+import { replacesAll, ruledConflict } from '../../catalog/descriptors/rules.ts'
 import { triggerCondition } from '../../catalog/print/trigger-text.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Expression } from '../../plan/expression.ts'
-import type { Query } from '../../plan/query.ts'
+import { NO_RELATION, type Query } from '../../plan/query.ts'
 import { replaceVars, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID, PG_CATALOG } from '../../types/oids.ts'
@@ -36,7 +27,7 @@ import { bindExpression } from '../expression/expression.ts'
 import { bindWithStars, starOf } from '../expression/star.ts'
 import { stringOf } from '../expression/typename.ts'
 import { assignedValue, assignTo, partOf } from '../modify/assignment.ts'
-import type { Scope } from '../scope.ts'
+import type { Item, Scope } from '../scope.ts'
 import { bindQuery } from '../select/select.ts'
 import type { RuleAction } from '../select/with.ts'
 import { checkedApart, column, itself, ownersContext, ownQuery, rewriting, unchecked } from './rule-context.ts'
@@ -45,7 +36,12 @@ import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, w
 import { rulesOf } from './updatable.ts'
 
 type Event = RuleRow['event']
-type Change = { readonly event: Event; readonly body: InsertStmt | UpdateStmt | DeleteStmt }
+interface Change {
+  readonly event: Event
+  readonly body: InsertStmt | UpdateStmt | DeleteStmt
+  /** Where a rule gives the rows that are returned: the other items of FROM, whose columns go along with OLD and NEW. */
+  readonly beside?: readonly Item[]
+}
 /** How a value is put into a column, or the column's default: `assignTo`. */
 export type Assign = (b: BindContext, scope: Scope, column: ColumnRow, value: Node | undefined) => Expression
 
@@ -107,7 +103,20 @@ export function withRules(
   const key = `${table.oid} ${event}`
   if (b.rewriting?.includes(key))
     throw sqlError('42P17', `infinite recursion detected in rules for relation "${table.name}"`)
-  return settled(rewrite(rewriting(free, key), parent, table, change, rules, assign))
+  const beside = rules.some(replacesAll) ? itemsBeside(change, (each) => plain(unchecked(b), parent, each)) : []
+  return settled(rewrite(rewriting(free, key), parent, table, { ...change, beside }, rules, assign))
+}
+
+/** What RETURNING sees of FROM or USING. */
+function itemsBeside({ event, body }: Change, bind: (node: Node) => Query): readonly Item[] {
+  if (body.returningClause === undefined || !('fromClause' in body || 'usingClause' in body)) return []
+  let items: readonly Item[] = []
+  const look = itself((b, scope) => {
+    items = scope.items.slice(1)
+    return bindExpression(b, scope, NOTHING)
+  })
+  bind(tagged(event, { ...body, returningClause: { exprs: [target(look)] } }))
+  return items
 }
 
 const bindAction = (context: BindContext, parent: Scope | undefined, node: Node): Query =>
@@ -149,7 +158,9 @@ function rewrite(
     if (inner === undefined) return action.node
     const { returningClause: _, ...rest } = inner.body
     const shown =
-      action === giver ? { returningClause: { exprs: happening.returned(returning, action.returning) } } : {}
+      action === giver
+        ? { returningClause: { exprs: happening.returned(returning, action.returning, inner.event) } }
+        : {}
     const ctes = [...before, ...(rest.withClause?.ctes ?? [])]
     const isRecursive =
       rest.withClause?.recursive === true || (before.length > 0 && body.withClause?.recursive === true)
@@ -275,6 +286,11 @@ function notifying({ conditionname = '', payload = '' }: NotifyStmt): Node {
   }
   return { SelectStmt: { ...plainSelect, targetList: [target(call)] } }
 }
+const columnOfItem = (item: number, at: number): Node =>
+  itself((_, { items }) => {
+    if (items[item] === undefined) throw notSupported("RETURNING columns of FROM where a rule's INSERT gives the rows")
+    return items[item].columns[at]!.expression
+  })
 const NOTHING: Node = { A_Const: { isnull: true } }
 
 /** One statement as its rules see it: rows with what was there (OLD) and what comes (NEW). */
@@ -365,10 +381,13 @@ class Happening {
 
   /** The rows that UPDATE and DELETE meet; without FROM, the one that is being looked at. */
   #changed(withFrom: boolean, named: ReadonlySet<string>): SelectStmt {
-    const { event, body } = this.#change
+    const { event, body, beside = [] } = this.#change
     const relation = body.relation!
     const alias = relation.alias?.aliasname ?? relation.relname!
-    const before = this.#columns.map(({ name }) => target(column(alias, name), `old.${name}`))
+    const carried = (withFrom ? beside : []).flatMap(({ columns }, i) =>
+      columns.map((_, j) => target(columnOfItem(i, j), `from.${i}.${j}`)),
+    )
+    const before = [...this.#columns.map(({ name }) => target(column(alias, name), `old.${name}`)), ...carried]
     const sources = event === 'update' ? (body as UpdateStmt).fromClause : (body as DeleteStmt).usingClause
     const where = (body as UpdateStmt).whereClause
     if (where !== undefined && 'CurrentOfExpr' in where)
@@ -480,12 +499,12 @@ class Happening {
     if ('UpdateStmt' in action) {
       const { fromClause = [], whereClause, ...rest } = action.UpdateStmt
       const node = { ...rest, fromClause: [this.#rows([action, when]), ...fromClause], ...both([whereClause, when]) }
-      return { node: { UpdateStmt: node }, returning: this.#ofTarget(returning, rest.relation!, fromClause) }
+      return { node: { UpdateStmt: node }, returning }
     }
     if ('DeleteStmt' in action) {
       const { usingClause = [], whereClause, ...rest } = action.DeleteStmt
       const node = { ...rest, usingClause: [this.#rows([action, when]), ...usingClause], ...both([whereClause, when]) }
-      return { node: { DeleteStmt: node }, returning: this.#ofTarget(returning, rest.relation!, usingClause) }
+      return { node: { DeleteStmt: node }, returning }
     }
     if ('SelectStmt' in action) return { node: { SelectStmt: this.#select(action.SelectStmt, when) }, returning }
     if ('NotifyStmt' in action) return { node: notifying(action.NotifyStmt), returning }
@@ -503,12 +522,6 @@ class Happening {
         ...both([when]),
       }
     return { ...select, fromClause: [rows, ...(select.fromClause ?? [])], ...both([select.whereClause, when]) }
-  }
-
-  /** `*` means the changed table, not the rows beside it. */
-  #ofTarget(returning: readonly Node[], { alias, relname }: RangeVar, others: readonly Node[]): readonly Node[] {
-    if (others.length > 0) return returning
-    return returning.map((each) => (isBareStar(each) ? target(star(alias?.aliasname ?? relname!)) : each))
   }
 
   #insert(node: InsertStmt, when: Node | undefined): InsertStmt {
@@ -600,14 +613,18 @@ class Happening {
   }
 
   /** The statement's RETURNING, whose columns are what the rule's RETURNING gives. */
-  returned(wanted: readonly Node[], given: readonly Node[]): Node[] {
+  returned(wanted: readonly Node[], given: readonly Node[], by: Event): Node[] {
     const { relation } = this.#change.body
+    const { beside = [] } = this.#change
     const alias = relation!.alias?.aliasname ?? relation!.relname!
     const expressions = given.map((each) => ('ResTarget' in each ? each.ResTarget.val! : each))
     const schema = relation!.alias === undefined ? this.#schema : undefined
-    return returnedBy(wanted, alias, this.#table, (val) =>
+    const listed = wanted.flatMap((each) => withStarsBeside(each, alias, beside))
+    return returnedBy(listed, alias, this.#table, (val) =>
       itself((b, scope) => {
-        const values = bindWithStars(b, scope, expressions)
+        // The rule's `*` does not mean the statement's rows.
+        const own = scope.items.map((item) => (item.alias === EVENT ? { ...item, starred: 0 } : item))
+        const values = withItems(scope, own, () => bindWithStars(b, scope, expressions))
         if (values.length < this.#columns.length) throw sqlError('42P17', 'RETURNING list has too few entries')
         const typed = this.#columns.map((each, i) =>
           this.#assign(
@@ -619,11 +636,38 @@ class Happening {
         )
         // Nothing else of what the action changes is for the statement to see.
         const row = { ...standIn(alias, this.#table, typed), schema }
-        return withItems(scope, [row], () => bindExpression(this.#b, scope, val))
+        // An INSERT's RETURNING does not see the rows that it was made from.
+        const others = by === 'insert' ? [] : beside.map((item, i) => carriedItem(b, scope, item, i))
+        return withItems(scope, [row, ...others], () => bindExpression(this.#b, scope, val))
       }),
     )
   }
 }
+
+/** An item of RETURNING with what its `*` takes from the items beside the changed relation written out. */
+function withStarsBeside(item: Node, alias: string, beside: readonly Item[]): Node[] {
+  const found = 'ResTarget' in item ? starOf(item.ResTarget.val!) : undefined
+  const name = found?.qualifier.at(-1)
+  if (found === undefined || found.expression !== undefined || name === alias) return [item]
+  const meant = (each: Item): boolean => (name === undefined ? each.unqualified : each.qualified && each.alias === name)
+  if (!beside.some(meant)) return [item]
+  const columns = beside.flatMap((each, i) =>
+    (meant(each) ? each.columns.slice(0, each.starred) : []).flatMap((own, j) =>
+      name === undefined && each.hidden.has(own.name) ? [] : [target(columnOfItem(i + 1, j), own.name)],
+    ),
+  )
+  return name === undefined ? [target(star(alias)), ...columns] : columns
+}
+
+/** The item as an action sees it: among the statement's rows. */
+const carriedItem = (b: BindContext, scope: Scope, item: Item, i: number): Item => ({
+  ...item,
+  relation: NO_RELATION,
+  columns: item.columns.map(({ name }, j) => ({
+    name,
+    expression: bindExpression(b, scope, column(EVENT, `from.${i}.${j}`)),
+  })),
+})
 
 /** What an INSERT's SELECT gives in this place; undefined: nothing. */
 function givenColumn(scope: Scope, at: number): Expression | undefined {
