@@ -11,7 +11,7 @@
  * that decides ^ $ \m \y. Lookaround is found out beforehand for each place of the text. Every automaton also exists
  * backwards; that is how the beginnings of matches are found.
  */
-import { lookUp } from '../deadline.ts'
+import { lookUp, passNode, withInterludes } from '../deadline.ts'
 import { type CharacterSet, isWordCharacter } from './regex-characters.ts'
 import type { Expression } from './regex-syntax.ts'
 import { type Border, invalid } from './regex-tokens.ts'
@@ -26,6 +26,7 @@ const NEWLINE = 3
 const HALF = -1
 
 const KNOWN_END = 0x800 // colors below are kept in a table, others in a map
+const COLORS_MAX = 0x7fff // PostgreSQL's bound, and what `Subject.colors` holds
 const PLACES_MAX = 500_000 // of all automata of a pattern; PostgreSQL's bound
 const CELLS_MAX = 1 << 18 // of a table of states; then it begins anew
 const WORK_MAX = 60_000_000 // steps for one text: about a second's work
@@ -38,8 +39,8 @@ export class Alphabet {
   readonly #known = new Int16Array(KNOWN_END).fill(-1)
   readonly #others = new Map<number, number>()
   readonly #byMembership = new Map<string, number>()
-  /** Of each color: whether each set holds it; and its kind. */
-  readonly members: boolean[][] = []
+  /** Of each color: the sets that hold it; and its kind. */
+  readonly members: ReadonlySet<number>[] = []
   readonly kinds: number[] = []
   /** Of each look: which lookarounds hold, and the looks with one more. In the first, none does. */
   readonly looks: { readonly holding: readonly number[]; readonly further: number[] }[] = [{ holding: [], further: [] }]
@@ -71,12 +72,18 @@ export class Alphabet {
   }
 
   #find(point: number): number {
-    const members = Array.from(this.#sets.keys(), (set) => set(point))
+    // Whoever asks holds a state of an automaton, which another session's text could make it forget.
+    withInterludes(passNode, false)
+    const members: number[] = []
+    this.#sets.forEach((index, set) => {
+      if (set(point)) members.push(index)
+    })
     const kind = !this.hasBorders ? OTHER : point === 10 ? NEWLINE : isWordCharacter(point) ? WORD : OTHER
-    const key = `${kind}${members.map(Number).join('')}`
+    const key = `${kind}:${members.join()}`
     let color = this.#byMembership.get(key)
     if (color === undefined) {
-      color = this.members.push(members) - 1
+      if (this.members.length > COLORS_MAX) throw invalid('too many colors')
+      color = this.members.push(new Set(members)) - 1
       this.kinds.push(kind)
       this.#byMembership.set(key, color)
     }
@@ -279,7 +286,7 @@ export class Automaton {
     let seen = 20
     const ends = this.#reach(places, kind, next, look, (set, to) => {
       seen++
-      if (members[set] === true) reached.push(to)
+      if (members.has(set)) reached.push(to)
     })
     work.add(seen)
     if (this.#anywhere) reached.push(this.#start)

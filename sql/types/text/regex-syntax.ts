@@ -14,6 +14,7 @@
  * Source: PostgreSQL manual, "Regular Expression Matching Rules".
  */
 
+import { passNode } from '../deadline.ts'
 import { entryOf } from '../entry.ts'
 import { type CharacterSet, CLASSES, COLLATING, lowerPoint, rangeIgnoringCase, upperPoint } from './regex-characters.ts'
 import { type Border, classNamed, invalid, type RegexFlags, type Token, TokenReader } from './regex-tokens.ts'
@@ -67,6 +68,7 @@ const mustDivide = (traits: number): boolean => (traits & (MIXED | GROUPS | REFE
 const REPEAT_MAX = 255
 const HYPHEN = 45
 const DEPTH_MAX = 1000 // parentheses in parentheses
+const NODES_MAX = 1_000_000 // twice the places that its automata may have
 
 /** One thing of a branch with its quantifier. */
 interface Item {
@@ -88,10 +90,15 @@ const plainPart = (expression: Expression, traits: number): Part => ({
   max: 1,
   target: 0,
 })
-const sequence = (parts: readonly Expression[]): Expression =>
-  parts.length === 0 ? EMPTY : parts.length === 1 ? parts[0]! : { kind: 'sequence', parts }
+
+// What is empty is left out: it takes no place in an automaton, so nothing would bound the work on its copies.
+function sequence(all: readonly Expression[]): Expression {
+  const parts = all.filter((part) => part !== EMPTY)
+  return parts.length === 0 ? EMPTY : parts.length === 1 ? parts[0]! : { kind: 'sequence', parts }
+}
+const choice = (branches: readonly Expression[]): Expression => ({ kind: 'choice', branches: [...new Set(branches)] })
 const repeat = (inner: Expression, min: number, max: number): Expression =>
-  max === 0 ? EMPTY : min === 1 && max === 1 ? inner : { kind: 'repeat', inner, min, max }
+  max === 0 || inner === EMPTY ? EMPTY : min === 1 && max === 1 ? inner : { kind: 'repeat', inner, min, max }
 
 export function parseRegex(text: string, flags: RegexFlags): Parsed {
   return new Parser(text, flags).whole()
@@ -106,6 +113,7 @@ class Parser {
   /** Lookaround inside which the parser is: groups set nothing there. */
   #looks = 0
   #depth = 0
+  #nodes = 0
 
   constructor(text: string, flags: RegexFlags) {
     this.#tokens = new TokenReader(text, flags)
@@ -126,12 +134,18 @@ class Parser {
     return true
   }
 
+  #addNode(): void {
+    if (++this.#nodes > NODES_MAX) throw invalid('regular expression is too complex')
+    passNode()
+  }
+
   /** Branches up to the end, or to the parenthesis that ends the group. */
   #choice(inGroup: boolean): Part {
     if (++this.#depth > DEPTH_MAX) throw invalid('regular expression is too complex')
     const branches: Part[] = []
     let traits = LONGEST
     do {
+      this.#addNode()
       const branch = divided(this.#branch(inGroup), 0)
       branches.push(branch)
       traits |= raised(traits | branch.traits)
@@ -139,7 +153,7 @@ class Parser {
     if (inGroup && !this.#eat(')')) throw invalid('parentheses () not balanced')
     this.#depth--
     if (branches.length === 1) return branches[0]!
-    const whole = plainPart({ kind: 'choice', branches: branches.map((branch) => branch.expression) }, traits)
+    const whole = plainPart(choice(branches.map((branch) => branch.expression)), traits)
     return mustDivide(traits) ? { ...whole, kind: 'choice', children: branches } : whole
   }
 
@@ -152,6 +166,7 @@ class Parser {
   }
 
   #item(): Item {
+    this.#addNode()
     const token = this.#token
     if (token.kind === 'border' || token.kind === 'look') {
       this.#tokens.next()
@@ -221,7 +236,26 @@ class Parser {
     const group = this.#closed[target]
     if (this.#looks > 0 || group === undefined) throw invalid('invalid backreference number')
     this.#tokens.next()
-    return { ...plainPart(withoutConstraints(group.expression), REFERENCES), kind: 'reference', target }
+    return { ...plainPart(this.#copy(group.expression), REFERENCES), kind: 'reference', target }
+  }
+
+  /** A reference repeats the text, not the places where it stood. Each group of `(a)(\1\1)(\2\2)` is twice the one before. */
+  #copy(expression: Expression): Expression {
+    this.#addNode()
+    switch (expression.kind) {
+      case 'border':
+      case 'look':
+        return EMPTY
+      case 'sequence':
+        return sequence(expression.parts.map((part) => this.#copy(part)))
+      case 'choice':
+        return choice(expression.branches.map((branch) => this.#copy(branch)))
+      case 'repeat':
+        return repeat(this.#copy(expression.inner), expression.min, expression.max)
+      case 'empty':
+      case 'character':
+        return expression
+    }
   }
 
   #quantifier(): Pick<Item, 'min' | 'max' | 'preference'> {
@@ -295,6 +329,7 @@ class Parser {
   }
 
   #member(): CharacterSet {
+    this.#addNode()
     const token = this.#token
     if (token.kind === 'class') {
       this.#tokens.next()
@@ -380,22 +415,4 @@ function quantified(item: Item): Part {
     return { ...concat(earlier, part, traits), expression }
   }
   return { ...plainPart(expression, traits), kind: 'loop', children: [part], min, max }
-}
-
-/** A reference repeats the text, not the places where it stood. */
-function withoutConstraints(expression: Expression): Expression {
-  switch (expression.kind) {
-    case 'border':
-    case 'look':
-      return EMPTY
-    case 'sequence':
-      return { kind: 'sequence', parts: expression.parts.map(withoutConstraints) }
-    case 'choice':
-      return { kind: 'choice', branches: expression.branches.map(withoutConstraints) }
-    case 'repeat':
-      return { ...expression, inner: withoutConstraints(expression.inner) }
-    case 'empty':
-    case 'character':
-      return expression
-  }
 }
