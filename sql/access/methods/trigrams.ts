@@ -90,6 +90,9 @@ interface Needed {
   readonly searches: readonly Search[]
 }
 
+/** An escape may name a number beyond it. */
+const LAST_CHARACTER = 0x10ffff
+
 const ANYTHING: Needed = { text: WILD, searches: [] }
 const BORDERS: Needed = { text: '\n', searches: [] }
 
@@ -105,8 +108,9 @@ function needed(expression: Expression): Needed {
       return { text: '', searches: [] }
     case 'character': {
       const { point } = expression
+      if (point === undefined || point > LAST_CHARACTER) return ANYTHING
       // Without regard to case ς matches Σ, which trigrams have as σ.
-      if (point === undefined || lowerPoint(upperPoint(point)) !== lowerPoint(point)) return ANYTHING
+      if (lowerPoint(upperPoint(point)) !== lowerPoint(point)) return ANYTHING
       return { text: String.fromCodePoint(point), searches: [] }
     }
     case 'sequence': {
