@@ -3,7 +3,8 @@
  * entity stands for nothing, and entities that expand a text out of proportion are an error.
  */
 import type { Document } from 'slimdom'
-import { sqlError } from '../error.ts'
+import { passNode } from '../deadline.ts'
+import { SqlError, sqlError } from '../error.ts'
 import { checkHeap } from '../heap.ts'
 import { dom } from './libraries.cjs'
 import { declared } from './markup.ts'
@@ -13,10 +14,40 @@ export const NODE = { element: 1, attribute: 2, text: 3, cdata: 4, instruction: 
 /** The libraries' messages go on to quote the input. */
 export const reasonOf = (error: unknown): string => (error as Error).message.split('\n', 1)[0]!
 
+let isFitted = false
+
+/** The library does not pause, and a few hundred bytes of entities keep it busy for seconds: it looks up at each attribute and text. */
+function parser(): ReturnType<typeof dom> {
+  const library = dom()
+  if (isFitted) return library
+  isFitted = true
+  const { hasAttributeNS } = library.Element.prototype
+  library.Element.prototype.hasAttributeNS = function (namespace, name) {
+    passNode()
+    return hasAttributeNS.call(this, namespace, name)
+  }
+  const { createTextNode } = library.Document.prototype
+  library.Document.prototype.createTextNode = function (text) {
+    passNode()
+    return createTextNode.call(this, text)
+  }
+  return library
+}
+
+/** And at each entity, where it compares the length so far with this, its own default. */
+const AT_ENTITIES = {
+  entityExpansionThreshold: {
+    valueOf() {
+      passNode()
+      return 1 << 22
+    },
+  } as number,
+}
+
 const NODE_BYTES = 400
 const SHORT_MAX = 1 << 16
 
-/** The library builds a tree without a pause, of up to a hundred times the text's size. */
+/** The library builds a tree of up to a hundred times the text's size. */
 function checkRoom(xml: string): void {
   if (xml.length <= SHORT_MAX) return
   let nodes = 0
@@ -27,15 +58,16 @@ function checkRoom(xml: string): void {
 /** What is wrong with it; undefined when nothing is. As in PostgreSQL, prefixes need not be declared. */
 export function flawOf(xml: string, isDocument: boolean): string | undefined {
   const { body } = declared(xml)
-  const { parseXmlDocument, parseXmlFragment } = dom()
+  const { parseXmlDocument, parseXmlFragment } = parser()
   if (/^<\?xml\s/.test(body)) return 'invalid XML declaration'
   checkRoom(xml)
   try {
     if (hasDoctype(body)) {
-      parseXmlDocument(body)
+      parseXmlDocument(body, AT_ENTITIES)
       return undefined
     }
     const { childNodes, childElementCount } = parseXmlFragment(body, {
+      ...AT_ENTITIES,
       resolveNamespacePrefix: (prefix) => prefix || undefined,
     })
     const hasText = childNodes.some(
@@ -43,6 +75,7 @@ export function flawOf(xml: string, isDocument: boolean): string | undefined {
     )
     return isDocument && (hasText || childElementCount !== 1) ? 'A document has exactly one root element.' : undefined
   } catch (error) {
+    if (error instanceof SqlError) throw error
     return reasonOf(error)
   }
 }
@@ -63,11 +96,12 @@ export function wellFormed(xml: string, isDocument: boolean): string {
 }
 
 export function documentOf(xml: string): Document {
-  const { parseXmlDocument } = dom()
+  const { parseXmlDocument } = parser()
   checkRoom(xml)
   try {
-    return parseXmlDocument(declared(xml).body)
+    return parseXmlDocument(declared(xml).body, AT_ENTITIES)
   } catch (error) {
+    if (error instanceof SqlError) throw error
     throw sqlError('2200M', 'could not parse XML document', { detail: reasonOf(error) })
   }
 }
