@@ -2,7 +2,7 @@
  * The XPath library, fitted to a server. A path's work can grow with any power of the document's size, so each step and each
  * comparison looks up (deadline.ts); and a set of nodes knows its members, where the library would search them for each new one.
  */
-import type { Node } from 'slimdom'
+import type { Attr, Node } from 'slimdom'
 import { lookUp, passNode } from '../deadline.ts'
 import { entryOf } from '../entry.ts'
 import { float8ToText } from '../number/float-text.ts'
@@ -15,11 +15,13 @@ export function evaluator(): ReturnType<typeof xpath> {
   const library = xpath()
   if (isFitted) return library
   isFitted = true
-  const { PathExpr, XNodeSet, XNumber } = library
+  const { NodeTest, PathExpr, Step: axes, XNodeSet, XNumber } = library
   const { applyStep, applySteps } = PathExpr
   PathExpr.applyStep = (step, context, node) => {
     lookUp()
-    return upToPosition(step, context, node) ?? applyStep(step, context, node)
+    // The library's `.` does not find a namespace.
+    if (step.axis === axes.SELF && step.nodeTest.type === NodeTest.NODE) return [node]
+    return upToPosition(step, context, node) ?? ofAxis(step, applyStep(step, context, node))
   }
   // The library would go on from a node once for each way that leads to it.
   PathExpr.applySteps = (steps, context, nodes) =>
@@ -37,6 +39,16 @@ export function evaluator(): ReturnType<typeof xpath> {
   return library
 }
 
+/** To XPath a namespace declaration is no attribute, and a name or `*` means elements on all axes but those two. */
+function ofAxis({ axis, nodeTest }: Step, nodes: Node[]): Node[] {
+  const { Step: axes, NodeTest } = xpath()
+  if (axis === axes.ATTRIBUTE) return nodes.filter((node) => (node as Attr).namespaceURI !== XMLNS)
+  const beginsWithSelf = axis === axes.SELF || axis === axes.ANCESTORORSELF || axis === axes.DESCENDANTORSELF
+  if (!beginsWithSelf || nodeTest.type === NodeTest.NODE) return nodes
+  return nodes.filter((node) => !('ownerElement' in node))
+}
+const XMLNS = 'http://www.w3.org/2000/xmlns/'
+
 /** libxml2, and so PostgreSQL, reads an exponent too. */
 const NUMBER = /^[ \t\r\n]*-?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?[ \t\r\n]*$/
 
@@ -48,8 +60,14 @@ export function numberText(n: number): string {
   return String(Number(n.toPrecision(size >= 1 && size < 10 ? 16 : 15)))
 }
 
-/** These count characters, where the library's count UTF-16 units. */
 const FUNCTIONS: Readonly<Record<string, PathFunction>> = {
+  // The library's calls a text `#text`.
+  'local-name'({ contextNode }, ...args) {
+    if (args.length > 1) throw new Error('Invalid number of arguments')
+    const name = (args[0] === undefined ? contextNode : (args[0] as NodeSet).first())?.nodeName ?? ''
+    return name.startsWith('#') ? '' : name.slice(name.indexOf(':') + 1)
+  },
+  // These count characters, where the library's count UTF-16 units.
   'string-length'({ contextNode }, ...args) {
     if (args.length > 1) throw new Error('Invalid number of arguments')
     return charLength(args[0]?.stringValue() ?? xpath().XNodeSet.prototype.stringForNode(contextNode))

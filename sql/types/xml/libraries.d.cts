@@ -13,12 +13,13 @@ export interface NodeSet extends PathResult {
   /** Not the library's: see evaluator.ts. */
   members?: Set<Dom.Node>
   add(node: Dom.Node): void
+  first(): Dom.Node | null
   stringForNode(node: Dom.Node): string
   toUnsortedArray(): Dom.Node[]
 }
 export interface Step {
   readonly axis: number
-  readonly nodeTest: { matches(node: Dom.Node, context: unknown): boolean }
+  readonly nodeTest: { readonly type: number; matches(node: Dom.Node, context: unknown): boolean }
   /** A bare number is a `filter` with nothing behind it. */
   readonly predicates: readonly { readonly filter?: unknown }[]
 }
@@ -34,7 +35,8 @@ export function xpath(): {
     applyStep(step: Step, context: unknown, node: Dom.Node): Dom.Node[]
     applySteps(steps: readonly Step[], context: unknown, nodes: Dom.Node[]): Dom.Node[]
   }
-  Step: Readonly<Record<'CHILD' | 'FOLLOWINGSIBLING' | 'PRECEDINGSIBLING', number>>
+  Step: Readonly<Record<'ANCESTORORSELF' | 'ATTRIBUTE' | 'CHILD' | 'DESCENDANTORSELF' | 'FOLLOWINGSIBLING' | 'PRECEDINGSIBLING' | 'SELF', number>>
+  NodeTest: { readonly NODE: number }
   XNodeSet: { new (): NodeSet; prototype: NodeSet }
   XNumber: { new (): { num: number }; prototype: { num: number; numberFormat: RegExp; toString(): string } }
   XBoolean: new () => { b: boolean }

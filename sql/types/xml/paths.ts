@@ -76,9 +76,8 @@ function numbered(document: Node): ReadonlyMap<Node, number> {
   return places
 }
 
-/** To XPath a namespace declaration is no attribute: it gets something that no test matches. */
 function item(this: Element['attributes'], at: number): object {
-  return this[at]!.namespaceURI === 'http://www.w3.org/2000/xmlns/' ? {} : this[at]!
+  return this[at]!
 }
 
 function markupOf(node: Node): string {
