@@ -2,6 +2,7 @@
  * What can be done to a tsquery: joining, negating, asking what it holds, and rewriting parts of it.
  * https://www.postgresql.org/docs/15/textsearch-features.html#TEXTSEARCH-MANIPULATE-TSQUERY
  */
+import { passNode } from '../deadline.ts'
 import { bound, type FunctionTable, scalar } from '../function.ts'
 import { comparedBy, comparisons } from '../misc/comparison.ts'
 import { TsQuery, type TsQueryNode } from '../value.ts'
@@ -48,15 +49,17 @@ function flatten(node: TsQueryNode): Flat {
   if (node.kind === 'not') return { kind: 'not', distance: 0, children: [flatten(node.operand)] }
   const children: Flat[] = []
   const { kind } = node
-  for (const child of [flatten(node.right), flatten(node.left)]) {
-    if (kind !== 'phrase' && child.kind === kind) children.push(...child.children)
-    else children.push(child)
+  const waiting = [node.left, node.right]
+  for (let child = waiting.pop(); child !== undefined; child = waiting.pop()) {
+    if (kind !== 'phrase' && child.kind === kind) waiting.push(child.left, child.right)
+    else children.push(flatten(child))
   }
   if (kind !== 'phrase') children.sort(compareFlat)
   return { kind, distance: node.kind === 'phrase' ? node.distance : 0, children }
 }
 
 function compareFlat(a: Flat, b: Flat): number {
+  passNode()
   if (a.kind === 'lexeme' || b.kind === 'lexeme') {
     if (a.kind !== 'lexeme') return -1
     if (b.kind !== 'lexeme') return 1
@@ -72,6 +75,7 @@ function compareFlat(a: Flat, b: Flat): number {
 }
 
 function unflatten(node: Flat): TsQueryNode {
+  passNode()
   if (node.kind === 'lexeme') return node
   const [first, ...rest] = node.children.map(unflatten)
   if (node.kind === 'not') return { kind: 'not', operand: first! }

@@ -2,6 +2,7 @@
  * tsquery's trees: how they are counted, compared, printed, and built from parts. PostgreSQL keeps them as a list in prefix
  * order, right operand first; what depends on that order (comparison, binary form, ranking) walks the same way here.
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { compareText } from '../text/chars.ts'
 import { TsQuery, type TsQueryNode } from '../value.ts'
@@ -20,6 +21,7 @@ export function checkDepth(depth: number): void {
 /** The nodes below in PostgreSQL's order: itself, right operand, left operand. */
 export function eachNode(node: TsQueryNode | undefined, visit: (node: TsQueryNode) => void): void {
   if (node === undefined) return
+  passNode()
   visit(node)
   if (node.kind === 'lexeme') return
   if (node.kind === 'not') eachNode(node.operand, visit)

@@ -83,6 +83,7 @@ function rankAnd(w: readonly number[], v: TsVector, q: TsQuery): number {
       for (let k = 0; k < i; k++) {
         const there = seen[k]
         if (there === undefined) continue
+        passNode()
         for (const a of here) {
           for (const b of there) {
             let distance = Math.abs(positionOf(a) - positionOf(b))
