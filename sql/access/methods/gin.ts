@@ -6,6 +6,7 @@
  *     jsonb_path_ops    hash of a·b·1, hash of c·x                     fewer and more telling, for @> and paths alone
  */
 import type { OrderedEncoder } from '../../../storage/keys/encode.ts'
+import { passNode } from '../../types/deadline.ts'
 import { isArray, isObject, isScalar } from '../../types/json/node.ts'
 import { pathTree } from '../../types/json/path/path.ts'
 import { isPredicate, type PathNode, type Predicate } from '../../types/json/path/syntax.ts'
@@ -143,6 +144,7 @@ const namesIn = (query: Value): string[] =>
 
 /** Where a scalar stands: the names of the keys that lead to it. Arrays on the way do not count. */
 const pathTerm = (path: readonly string[], value: Scalar): Term => {
+  passNode()
   const bytes = encodedPath(path, value)
   return encodedTerm('', (to) => to.int32(hash32(textBytes, bytes) | 0))
 }
@@ -205,6 +207,7 @@ function finds(node: PathNode, at: readonly string[] | undefined, terms: PathTer
   const searches = [head.search]
   for (const step of node.steps) {
     if (path === undefined) break
+    passNode()
     if (step.kind === 'key') path = [...path, step.name]
     else if (step.kind === 'any-key' || step.kind === 'any') path = [...path, ANY_KEY]
     else if (step.kind === 'filter') searches.push(holds(step.predicate, path, terms))

@@ -115,6 +115,7 @@ const isDigit = (c: string | undefined): boolean => c !== undefined && c >= '0' 
 
 const invalid = (message: string, detail?: string, hint?: string) => sqlError('22007', message, { detail, hint })
 const FIXED_WIDTH_HINT = 'If your source string is not fixed-width, try using the "FM" modifier.'
+const WORD_LENGTH_MAX = 'September'.length
 
 class Reader {
   readonly text: string
@@ -188,7 +189,7 @@ class Reader {
 
   /** The first of some words that the text goes on with, in any case. */
   word(words: readonly string[], p: Pattern): number {
-    const rest = this.text.slice(this.at).toLowerCase()
+    const rest = this.text.slice(this.at, this.at + WORD_LENGTH_MAX).toLowerCase()
     const found = words.findIndex((word) => rest.startsWith(word.toLowerCase()))
     if (found >= 0) {
       this.at += words[found]?.length ?? 0

@@ -2,6 +2,7 @@
  * The templates of to_char, to_date and to_timestamp, 'YYYY-MM-DD HH24:MI:SS' (PostgreSQL 15 manual, 9.8), cut into
  * patterns, separators and plain text. A pattern is found by the first keyword of the table that fits, longer ones first.
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 
 /** What a pattern stands for, in any case. */
@@ -146,6 +147,7 @@ function parse(template: string, isStandard: boolean): Node[] {
   const nodes: Node[] = []
   let at = 0
   while (at < template.length) {
+    passNode()
     let isFill = false
     let isTranslated = false
     const prefix = template.slice(at, at + 2)
@@ -166,6 +168,7 @@ function parse(template: string, isStandard: boolean): Node[] {
     if (first === '"') {
       at++
       while (at < template.length) {
+        passNode()
         if (template[at] === '"') {
           at++
           break

@@ -3,6 +3,7 @@
  * Source: PostgreSQL manual, "Template Patterns for Numeric Formatting".
  */
 import { LRUCache } from 'lru-cache'
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 
 export type Pattern =
@@ -102,6 +103,7 @@ function nodesOf(text: string): Node[] {
   const nodes: Node[] = []
   const characters = [...text]
   for (let i = 0; i < characters.length; ) {
+    passNode()
     const rest = characters.slice(i, i + 4).join('')
     const word = WORDS.find(([w]) => rest.startsWith(w))
     if (word !== undefined) {
@@ -109,6 +111,7 @@ function nodesOf(text: string): Node[] {
       i += word[0].length
     } else if (characters[i] === '"') {
       for (i++; i < characters.length; i++) {
+        passNode()
         if (characters[i] === '"') {
           i++
           break

@@ -4,7 +4,7 @@
  * Source: PostgreSQL manual, "LIKE".
  */
 
-import { lookUp } from '../deadline.ts'
+import { lookUp, passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
@@ -47,6 +47,7 @@ export function remember<T>(compile: (key: string) => T): (key: string) => T {
 function runsOf(pattern: string): Run[] | undefined {
   const runs: (string | undefined)[][] = [[]]
   for (let i = 0; i < pattern.length; i++) {
+    passNode()
     const c = pattern[i]!
     if (c === '%') runs.push([])
     else if (c === '_') runs.at(-1)!.push(undefined)

@@ -1,4 +1,5 @@
 /** Reads jsonpath, by recursive descent with PostgreSQL's precedence: || && ! comparison + * sign accessor. */
+import { passNode } from '../../deadline.ts'
 import { type SqlError, sqlError } from '../../error.ts'
 import { negate, parseDecimal } from '../../number/numeric.ts'
 import { regex } from '../../text/regex.ts'
@@ -38,6 +39,8 @@ const COMPARISONS: Readonly<Record<string, Comparison>> = {
   '>': '>',
   '>=': '>=',
 }
+/** Of the escapes before a bad one: finding where they begin takes the square of their length. */
+const SHOWN_MAX = 600
 
 const isBlank = (c: string) => c === ' ' || (c >= '\t' && c <= '\r' && c !== '\v')
 const isWordCharacter = (c: string) => !SPECIAL.includes(c) && !isBlank(c)
@@ -347,6 +350,7 @@ class Parser {
   }
 
   #advance(): void {
+    passNode()
     this.#token = this.#lex()
   }
 
@@ -468,7 +472,7 @@ class Parser {
     const good = letter === 'x' ? /[0-9a-fA-F]?/y : /\{[0-9a-fA-F]{0,6}|[0-9a-fA-F]{0,3}/y
     good.lastIndex = this.#at
     const end = this.#at + (good.exec(this.#text)?.[0].length ?? 0)
-    const near = begin.exec(this.#text.slice(0, end))?.[0] ?? ''
+    const near = begin.exec(this.#text.slice(Math.max(0, end - SHOWN_MAX), end))?.[0] ?? ''
     return syntaxError(letter === 'x' ? 'invalid hex character sequence' : 'invalid unicode sequence', near)
   }
 }
