@@ -389,7 +389,12 @@ function* relationDependencies(view: CatalogView, row: RelationRow): Iterable<De
       yield { from, to: address(CLASS.relation, row.oid, column), type: 'a' }
     if (constraint.columns.length === 0) yield { from, to: self, type: 'a' }
     if (constraint.check !== undefined) {
-      for (const to of references(view, constraint.check, row)) if (to.object !== row.oid) yield { from, to, type: 'n' }
+      for (const to of references(view, constraint.check, row)) {
+        if (to.object !== row.oid) yield { from, to, type: 'n' }
+        // A column that is read as a field: of the whole row, (t).a, which is as good as its name; or of another value, (f(b)).a.
+        else if (to.sub > 0 && !constraint.columns.includes(to.sub))
+          yield { from, to, type: constraint.columns.includes(0) ? 'a' : 'n' }
+      }
     }
     if (constraint.foreignKey !== undefined) {
       if (constraint.index !== undefined) yield { from, to: address(CLASS.relation, constraint.index), type: 'n' }

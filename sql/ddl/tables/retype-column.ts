@@ -5,6 +5,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableExpression, canCoerce, coerceTo, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { isWholeRow } from '../../catalog/descriptors/whole-rows.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
 import { hasDomainRules } from '../../catalog/types/domains.ts'
@@ -12,7 +13,7 @@ import { compileEnv } from '../../executor/executor.ts'
 import { compileExpression } from '../../executor/expression/compile.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
-import { forEachChild, rewrite, withoutImplicit } from '../../plan/walk.ts'
+import { forEachChild, nodesOf, rewrite, withoutImplicit } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
@@ -183,13 +184,22 @@ function callsIn(e: Expression): Oid[] {
   return found
 }
 
+/** Also those that are read as fields of a row of the table: `(t).a`, `(f(b)).a`. */
+function columnsRead(catalog: Catalog, table: RelationRow, e: Expression): number[] {
+  const isOwn = (row: Expression): boolean => isWholeRow(row) || catalog.baseType(row.type) === table.rowType
+  const fields = nodesOf(e).flatMap((node) => (node.kind === 'field' && isOwn(node.arg) ? node.name : []))
+  const named = table.columns.filter(({ name, dropped }) => !dropped && fields.includes(name))
+  return [...usedColumns(e), ...named.map(({ number }) => number)]
+}
+
 const expressionsOf = ({ keys, predicate }: IndexRow): Expression[] =>
   [...keys.map((key) => key.expression), predicate].filter((e) => e !== undefined)
 
 /** Whether an index has other entries now, though the rows' values are the same. `columns` compare otherwise than before. */
 function isStale(ddl: Ddl, { oid, index: before }: RelationRow, columns: readonly number[]): boolean {
   const now = current(ddl, oid).index!
-  const used = [...now.keys.map((key) => key.column), ...expressionsOf(now).flatMap(usedColumns)]
+  const read = expressionsOf(now).flatMap((e) => columnsRead(ddl.editor, current(ddl, now.table), e))
+  const used = [...now.keys.map((key) => key.column), ...read]
   const calls = (index: IndexRow): string => expressionsOf(index).flatMap(callsIn).join()
   return used.some((number) => columns.includes(number)) || calls(before!) !== calls(now)
 }
@@ -213,6 +223,12 @@ function retyping(ddl: Ddl, table: RelationRow, command: AlterTableCmd): Retypin
 /** In the catalog: the column and its default. */
 function changeType(ddl: Ddl, table: RelationRow, number: number, target: Retyping['target']): void {
   const column = table.columns[number - 1]!
+  const keys = table.partitioning?.keys.flatMap(({ expression }) => expression ?? []) ?? []
+  if (keys.some((e) => columnsRead(ddl.editor, table, e).includes(number)))
+    throw sqlError(
+      '42P16',
+      `cannot alter column "${column.name}" because it is part of the partition key of relation "${table.name}"`,
+    )
   forbidDependents(ddl, table, column, target)
   refuseRowUses(ddl, table)
   refuseKeptRows(ddl, table, column, target.type)
@@ -284,7 +300,7 @@ async function validateColumns(
     if (check === undefined || !validated) continue
     // The same values may go to another function of the same name now.
     const former = before.constraints.find((each) => each.oid === oid)?.check ?? check
-    if (usedColumns(check).some(changed) || callsIn(former).join() !== callsIn(check).join())
+    if (columnsRead(ddl.editor, now, check).some(changed) || callsIn(former).join() !== callsIn(check).join())
       await validateCheck(ddl, now, constraint)
   }
 }
@@ -431,8 +447,9 @@ function retypeOthers(
 ): RelationRow {
   const ownColumns = ({ columns, foreignKey }: ConstraintRow): readonly number[] =>
     foreignKey!.table === table.oid ? [...columns, ...foreignKey!.columns] : columns
+  const uses = (e: Expression): boolean => columnsRead(ddl.editor, table, e).some(isChanged)
   const constraints = table.constraints.map((constraint): ConstraintRow => {
-    if (constraint.check !== undefined && usedColumns(constraint.check).some(isChanged))
+    if (constraint.check !== undefined && uses(constraint.check))
       return { ...constraint, check: rebound(ddl, before, table, constraint.check, 'CHECK') }
     if (constraint.foreignKey !== undefined && ownColumns(constraint).some(isChanged)) {
       const other = constraint.foreignKey.table === table.oid ? table : current(ddl, constraint.foreignKey.table)
@@ -445,7 +462,7 @@ function retypeOthers(
   })
   const statisticsObjects = table.statisticsObjects?.map((object) => ({
     ...object,
-    expressions: object.expressions.map((e) => (usedColumns(e).some(isChanged) ? rebound(ddl, before, table, e) : e)),
+    expressions: object.expressions.map((e) => (uses(e) ? rebound(ddl, before, table, e) : e)),
   }))
   const row = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
   for (const { table: other, constraint } of ddl.editor.referencing(table.oid)) {
@@ -469,7 +486,8 @@ function retypeIndex(
 ): void {
   const row = current(ddl, indexOid)
   const index = row.index!
-  const uses = (e: Expression | undefined): boolean => e !== undefined && usedColumns(e).some(isChanged)
+  const uses = (e: Expression | undefined): boolean =>
+    e !== undefined && columnsRead(ddl.editor, table, e).some(isChanged)
   const keys = index.keys.map((key, i): IndexKey => {
     // Before a vector stand columns of b-tree classes.
     const isBefore = isVectorMethod(index.method) && i < index.keys.length - 1
