@@ -460,6 +460,7 @@ function bindFunction(b: BindContext, scope: Scope, node: RangeFunction): Bound 
   }
   const rowType =
     calls.length === 1 &&
+    !ordinality &&
     calls[0]!.composite &&
     b.catalog.typeRow(b.catalog.baseType(calls[0]!.call.type))?.kind === 'c'
       ? calls[0]!.call.type
