@@ -4,10 +4,12 @@
  */
 
 import { type Oid, oid } from '../../storage/keys/brand.ts'
+import { FIRST_USER_OID } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { isAlsoIn } from '../catalog/extensions/extension-home.ts'
 import { isTemporarySchema, namespaceNamed } from '../catalog/names.ts'
 import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
+import { DEFAULT_COLLATION } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import type { ColumnInfo, Query } from '../plan/query.ts'
 import { forEachChild } from '../plan/walk.ts'
@@ -224,9 +226,17 @@ export function routineParameter(b: BindContext, qualifier: string | undefined, 
 }
 
 /** To be spread into a parameter: the collation of the call. A body that the catalog keeps has its meaning already. */
-export function calledWith({ routine, catalog }: BindContext, type: Oid): { readonly collation?: Oid } {
-  if (routine?.collation === undefined || routine.isKept === true || !catalog.typeRow(type)?.collation) return {}
+export function calledWith(b: BindContext, type: Oid): { readonly collation?: Oid } {
+  const { routine, catalog } = b
+  if (routine?.collation === undefined || routine.isKept === true || !catalog.typeRow(type)?.collation)
+    return domainCollation(b, type)
   return { collation: routine.collation }
+}
+
+/** To be spread into a value that has its collation from nowhere else: that of its domain, if it has one of its own. */
+export function domainCollation({ catalog }: BindContext, type: Oid): { readonly collation?: Oid } {
+  const collation = type < FIRST_USER_OID ? undefined : catalog.typeRow(type)?.collation
+  return !collation || collation === DEFAULT_COLLATION ? {} : { collation }
 }
 
 export const ownPlace = (e: Expression): number | undefined => Placed.of(e)

@@ -24,6 +24,7 @@ import {
   type BindContext,
   baseType,
   baseTypmod,
+  domainCollation,
   elementType,
   errorAt,
   located,
@@ -216,7 +217,7 @@ export function coerceType(
       if (known === 0 || known === OID.unknown) b.parameters[e.index - 1] = target
       else if (known !== target)
         return coerceType(b, { ...e, type: known as Oid }, target, typmod, context, display, location)
-      return { ...e, type: target }
+      return { ...e, type: target, ...domainCollation(b, target) }
     }
     if (isDomain(b, target)) return intoDomain(b, e, target, context, display, location)
     return { kind: 'coerce-io', arg: e, display, type: target, typmod: -1 }

@@ -7,7 +7,7 @@ import { collationOfColumn, collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query, Relation, SetOperation } from '../../plan/query.ts'
 import { OID } from '../../types/oids.ts'
-import { type BindContext, baseType, errorAt, typeName } from '../context.ts'
+import { type BindContext, baseType, domainCollation, errorAt, typeName } from '../context.ts'
 import type { Scope } from '../scope.ts'
 import { isPolymorphic, resolvePolymorphic } from './coerce.ts'
 
@@ -129,16 +129,21 @@ export function outColumns(
   fn: Oid,
   result: Oid,
   args: readonly Expression[] = [],
-): { readonly name: string; readonly type: Oid; readonly typmod: number }[] | undefined {
+): RowField[] | undefined {
   const row = b.catalog.function(fn)
   if (row?.allArgTypes === undefined || row.argModes === undefined || result !== OID.record) return undefined
-  const columns: { name: string; type: Oid; typmod: number }[] = []
+  const columns: RowField[] = []
   const given = args.map((arg) => arg.type)
   row.allArgTypes.forEach((declared, i) => {
     const settled = isPolymorphic(declared) ? resolvePolymorphic(b, given, row.argTypes, declared)?.result : undefined
     const type = settled ?? declared
     if ('obt'.includes(row.argModes![i]!))
-      columns.push({ name: row.argNames?.[i] || `column${columns.length + 1}`, type, typmod: -1 })
+      columns.push({
+        name: row.argNames?.[i] || `column${columns.length + 1}`,
+        type,
+        typmod: -1,
+        ...domainCollation(b, type),
+      })
   })
   return columns
 }

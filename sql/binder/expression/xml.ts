@@ -11,7 +11,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { type ColumnMode, functionOf, resultOf, type XmlForm } from '../../types/xml/catalog-rows.ts'
 import { xmlName } from '../../types/xml/markup.ts'
-import { type BindContext, errorAt, typeName } from '../context.ts'
+import { type BindContext, domainCollation, errorAt, typeName } from '../context.ts'
 import { canCoerce, coerceTo, coerceToSpecific, settleUnknown } from './coerce.ts'
 import { namesOf, resolveTypeName } from './typename.ts'
 
@@ -126,7 +126,7 @@ export function bindXmlTable(
       column.colexpr === undefined ? constant(name) : as(OID.text, column.colexpr),
       otherwise,
     )
-    return { name, type, typmod }
+    return { name, type, typmod, ...domainCollation(b, type) }
   })
   return { call: call('table', ...args), columns }
 }

@@ -23,6 +23,7 @@ import { notSupported } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import {
   type BindContext,
+  domainCollation,
   errorAt,
   findRelation,
   mention,
@@ -515,7 +516,7 @@ function functionColumns(
       const { colname, typeName, collClause } = definition.ColumnDef
       const { type, typmod } = resolveTypeName(b, typeName!)
       const collation = collClause && findCollation(b, namesOf(collClause.collname), collClause.location)
-      return { name: colname!, type, typmod, ...(collation === undefined ? {} : { collation }) }
+      return { name: colname!, type, typmod, ...(collation === undefined ? domainCollation(b, type) : { collation }) }
     })
     return { columns, composite: true }
   }
