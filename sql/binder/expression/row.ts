@@ -42,7 +42,7 @@ export function noteShape(b: BindContext, scope: Scope, e: Expression): void {
   let at: Scope | undefined = scope
   for (let i = 0; i < e.level; i++) at = at?.parent
   const relation = at?.relations[e.relation]
-  const fields = relation && shapeOf(b, relation, e.column, (name, level) => cteBase(at, name, level))
+  const fields = relation && shapeOf(b, relation, e.column, levelOf(at!))
   if (fields === undefined) return
   // A table's row has the names that FROM gave its columns.
   const own = e.type === OID.record ? fields : rowFields(b, e)
@@ -53,48 +53,47 @@ export function noteShape(b: BindContext, scope: Scope, e: Expression): void {
     )
 }
 
-const cteBase = (scope: Scope | undefined, name: string, level: number): Query | undefined => {
-  let at = scope
-  for (let i = 0; i < level; i++) at = at?.parent
-  const cte = at?.ctes.find((each) => each.name === name)
-  return cte?.query?.query ?? cte?.base
+/** A query around a column, bound already or still being bound: what its references by level lead to. */
+interface Level {
+  readonly relations: readonly Relation[]
+  readonly cte: (name: string) => Query | undefined
+  readonly parent: () => Level | undefined
 }
 
-function shapeOf(
-  b: BindContext,
-  relation: Relation,
-  column: number,
-  cte: (name: string, level: number) => Query | undefined,
-): readonly RowField[] | undefined {
+const levelOf = ({ relations, ctes, parent }: Scope): Level => ({
+  relations,
+  cte(name) {
+    const cte = ctes.find((each) => each.name === name)
+    return cte?.query?.query ?? cte?.base
+  },
+  parent: () => parent && levelOf(parent),
+})
+
+const above = (level: Level | undefined, by: number): Level | undefined =>
+  by === 0 ? level : above(level?.parent(), by - 1)
+
+function shapeOf(b: BindContext, relation: Relation, column: number, level: Level): readonly RowField[] | undefined {
   if (column === 0) return relation.columns.filter((each) => each.type !== 0)
+  // A WITH query sees what is around its definition, not around its reader.
+  const around = relation.kind === 'cte' ? above(level, relation.level) : level
   const query =
-    relation.kind === 'subquery'
-      ? relation.query
-      : relation.kind === 'cte'
-        ? cte(relation.name, relation.level)
-        : undefined
+    relation.kind === 'subquery' ? relation.query : relation.kind === 'cte' ? around?.cte(relation.name) : undefined
   if (query === undefined) return undefined
-  const leaf = query.setOperation === undefined ? query : leftmostLeaf(query, query.setOperation)
-  const targets = (leaf.command === 'select' ? leaf.targets : (leaf.modify?.returning ?? [])).filter(
+  const { relations, ctes, setOperation } = query
+  const own: Level = { relations, cte: (name) => ctes.find((each) => each.name === name)?.query, parent: () => around }
+  if (setOperation !== undefined) return shapeOf(b, relations[leftmostLeaf(setOperation)]!, column, own)
+  const targets = (query.command === 'select' ? query.targets : (query.modify?.returning ?? [])).filter(
     (each) => !each.junk,
   )
   const e = targets[column - 1]?.expression
   if (e === undefined || e.type !== OID.record) return undefined
-  if (e.kind !== 'var' || e.level !== 0) return rowFields(b, e)
-  const inner = leaf.relations[e.relation]
-  return (
-    inner &&
-    shapeOf(b, inner, e.column, (name, level) =>
-      level === 0 ? leaf.ctes.find((each) => each.name === name)?.query : cte(name, level - 1),
-    )
-  )
+  if (e.kind !== 'var') return rowFields(b, e)
+  const holder = above(own, e.level)
+  const inner = holder?.relations[e.relation]
+  return shapes.get(e) ?? (inner && shapeOf(b, inner, e.column, holder!))
 }
 
-const leftmostLeaf = (query: Query, tree: SetOperation): Query => {
-  if (tree.kind !== 'leaf') return leftmostLeaf(query, tree.left)
-  const relation = query.relations[tree.relation]!
-  return relation.kind === 'subquery' ? relation.query : query
-}
+const leftmostLeaf = (tree: SetOperation): number => (tree.kind === 'leaf' ? tree.relation : leftmostLeaf(tree.left))
 
 /** Names and types of a composite expression's fields, when they can be known. */
 export function rowFields(b: BindContext, e: Expression): readonly RowField[] | undefined {
