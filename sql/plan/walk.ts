@@ -213,7 +213,9 @@ function sameTree(x: unknown, y: unknown): boolean {
   const a = x as Record<string, unknown>
   const b = y as Record<string, unknown>
   for (const key of Object.keys(a)) if (!isWriting(key) && !sameTree(a[key], b[key])) return false
-  return Object.keys(b).every((key) => isWriting(key) || key in a) && goByOneCollation(x as Expression, y as Expression)
+  // An expression that was read from the store lacks the keys without a value.
+  for (const key of Object.keys(b)) if (a[key] === undefined && b[key] !== undefined && !isWriting(key)) return false
+  return goByOneCollation(x as Expression, y as Expression)
 }
 
 /** Where the collations of parts meet, it does matter which of them was stated. */
