@@ -270,3 +270,36 @@ test("open sessions' temporary tables, sagas' tokens and sync's old values stay 
   const stored = await storedIn({ size: bytes.length, read: async (start, end) => bytes.subarray(start, end) })
   expect(stored.join().match(/xyzzy-[a-z]+/g)).toBeNull()
 }, 60_000)
+
+/** Makes a snapshot of all of `alopex`, after scripts that each run in a database. Gives the marked words in it, and a query's rows. */
+async function snapshotAfter(scripts: Record<string, string>, query: string) {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]
+  for (const [database, script] of Object.entries(scripts)) {
+    const db = await Database.open(Config.default().path(data).database(database))
+    await db.execute(script)
+    await db.close()
+  }
+  await writeSnapshot(data, file, { database: 'alopex', tables: [] })
+  const bytes = readFileSync(file)
+  const source = { size: bytes.length, read: async (from: number, to: number) => bytes.subarray(from, to) }
+  const reader = await SnapshotReader.open(source, codec)
+  const { rows } = await reader.query(query)
+  await reader.close()
+  return { rows, marked: (await storedIn(source)).join().match(/xyzzy-[a-z]+/g) }
+}
+
+test('what was dropped stays behind in typed tables and in values of row types too', async () => {
+  const alopex = `create type pair as (n int, gone text); create domain wrapped as pair; create type span as range (subtype = pair);
+    create table typed of pair; insert into typed values (1, 'xyzzy-typed');
+    create table deep (list wrapped[], spans span_multirange);
+    insert into deep values (array[(2, 'xyzzy-list')::pair::wrapped], span_multirange(span((3, 'xyzzy-range'), null)));
+    create table t (n int, gone text); create table audit (old t); insert into audit values ((4, 'xyzzy-audit'));
+    alter type pair drop attribute gone cascade; alter table t drop gone`
+  const query = "select *, (select reloftype::regtype from pg_class where relname = 'typed') from typed, deep, audit"
+  expect(await snapshotAfter({ alopex }, query)).toEqual({
+    rows: [['1', '{(2)}', '{["(3)",)}', '(4)', 'pair']],
+    marked: null,
+  })
+}, 60_000)
