@@ -57,9 +57,9 @@ async function forgetPrepared(folder: string): Promise<void> {
   }
 }
 
-/** The copy is changed whatever its databases have set, and without firing their triggers. */
+/** The copy is changed whatever its databases have set, without their triggers, and without functions that pass for the system's. */
 const UNHINDERED = `set role none; set default_transaction_read_only = off; set statement_timeout = 0;
-  set session_replication_role = replica`
+  set session_replication_role = replica; set search_path = pg_catalog, pg_temp`
 
 /** Other databases, templates too, and passwords. The session is in `home`, which cannot be dropped. */
 async function dropOthers(config: Config, home: string, database: string): Promise<void> {
@@ -96,6 +96,7 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   const chosen = await Database.open(config.database(database))
   try {
     await chosen.execute(UNHINDERED)
+    await silenceTriggers(chosen)
     await dropTemporary(chosen)
     await forgetConnections(chosen)
     const kept = await dropTables(chosen, tables)
@@ -105,6 +106,17 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   } finally {
     await chosen.close()
   }
+}
+
+/** Those that fire in the role replica too would change rows, or refuse what is done here. */
+async function silenceTriggers(database: Database): Promise<void> {
+  const statements = await database.query<{ text: string }>(
+    `select 1, format('alter event trigger %I disable', evtname) as text from pg_event_trigger where evtenabled in ('A', 'R')
+     union all select 2, format('alter table %s disable trigger %I', tgrelid::regclass, tgname) from pg_trigger where tgenabled in ('A', 'R')
+     union all select 2, format('alter table %s disable rule %I', ev_class::regclass, rulename) from pg_rewrite where ev_enabled in ('A', 'R')
+     order by 1`,
+  )
+  for (const { text } of statements) await database.execute(text)
 }
 
 /** Those of the sessions that were open when the store was copied. They go when another session makes its first one. */
@@ -159,6 +171,8 @@ async function forgetRemains(database: Database): Promise<void> {
      where not indisvalid and relkind = 'i' and not relispartition`,
   )
   for (const { name } of unfinished) await database.execute(`drop index ${name}`)
+  // The functions of indexes may rely on it.
+  await database.execute('reset search_path')
   for (const { name, type } of tables) {
     if (type !== null) await database.execute(`alter table ${name} not of`)
     await rewriteRows(database, name)

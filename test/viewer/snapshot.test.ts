@@ -303,3 +303,19 @@ test('what was dropped stays behind in typed tables and in values of row types t
     marked: null,
   })
 }, 60_000)
+
+test("no trigger, rule or function of the database's own has a hand in the snapshot", async () => {
+  const alopex = `create table t (n int, gone int); create table audit (old t); create table log (who text);
+    insert into t values (1); alter table t drop gone;
+    create function counted() returns trigger language plpgsql as $$begin new.n = new.n + 1; return new; end$$;
+    create trigger counted before update on t for each row execute function counted();
+    create rule logged as on update to t do also insert into log values ('rule');
+    alter table t enable always trigger counted, enable replica rule logged;
+    create foreign data wrapper w; create server s foreign data wrapper w; create user mapping for public server s;
+    create function format(text, name, name) returns text language sql
+      as $$insert into public.log values (current_user) returning 'select'$$;
+    create function told() returns event_trigger language plpgsql as $$begin insert into public.log values (tg_tag); end$$;
+    create event trigger told on ddl_command_end execute function told(); alter event trigger told enable always`
+  const { rows } = await snapshotAfter({ alopex }, 'select n, array(table log) from t')
+  expect(rows).toEqual([['1', '{}']])
+}, 60_000)
