@@ -61,30 +61,17 @@ async function forgetPrepared(folder: string): Promise<void> {
 const UNHINDERED = `set role none; set default_transaction_read_only = off; set statement_timeout = 0;
   set session_replication_role = replica; set search_path = pg_catalog, pg_temp`
 
-/** Other databases, templates too, and passwords. The session is in `home`, which cannot be dropped. */
-async function dropOthers(config: Config, home: string, database: string): Promise<void> {
+/** Opening it would make it. */
+async function requireDatabase(config: Config, home: string, database: string): Promise<void> {
+  // The viewer would not open it.
+  if (database === 'template1') throw new Error('database "template1" cannot become a snapshot')
   const others = await Database.open(config.database(home).set(MOVED_TO, ''))
   try {
     await others.execute(UNHINDERED)
-    const all = await others.query<{ datname: string }>("select datname from pg_database where datname <> 'template0'")
-    // The viewer would not open it.
-    if (database === 'template1') throw new Error('database "template1" cannot become a snapshot')
-    if (!all.some(({ datname }) => datname === database)) throw new Error(`database "${database}" does not exist`)
-    for (const { datname } of all) {
-      if (datname === database || datname === home) continue
-      await others.execute(`alter database ${identifier(datname)} is_template false`)
-      await others.execute(`drop database ${identifier(datname)}`)
-    }
-    if (database !== home) {
-      await dropTemporary(others)
-      await dropSchemas(others)
-      await dropLargeObjects(others)
-      await forgetConnections(others)
-    }
-    for (const { rolname } of await others.query<{ rolname: string }>(
-      'select rolname from pg_authid where rolpassword is not null',
-    ))
-      await others.execute(`alter role ${identifier(rolname)} password null`)
+    const found = await others.query("select from pg_database where datname = $1 and datname <> 'template0'", [
+      database,
+    ])
+    if (found.length === 0) throw new Error(`database "${database}" does not exist`)
   } finally {
     await others.close()
   }
@@ -92,10 +79,12 @@ async function dropOthers(config: Config, home: string, database: string): Promi
 
 async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
   const config = await asSuperuser(folder, 'alopex')
-  await inMaintenanceDatabase((home) => dropOthers(config, home, database))
+  await inMaintenanceDatabase((home) => requireDatabase(config, home, database))
   const chosen = await Database.open(config.database(database))
   try {
     await chosen.execute(UNHINDERED)
+    await forgetLogins(chosen)
+    await dropOthers(chosen)
     await silenceTriggers(chosen)
     await dropTemporary(chosen)
     await forgetConnections(chosen)
@@ -105,6 +94,27 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
     return kept
   } finally {
     await chosen.close()
+  }
+}
+
+/** Passwords, and settings, which may hold keys: all but those with which the viewer's own session may begin. */
+async function forgetLogins(database: Database): Promise<void> {
+  const statements = await database.query<{ text: string }>(
+    `select format('alter role %I password null', rolname) as text from pg_authid where rolpassword is not null
+     union all select format('alter role %I %s reset all', rolname, 'in database ' || quote_ident(datname))
+     from pg_db_role_setting join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase
+     where not (rolsuper and rolcanlogin) or datname <> current_database()`,
+  )
+  for (const { text } of statements) await database.execute(text)
+}
+
+/** Templates too, and the one for maintenance. */
+async function dropOthers(database: Database): Promise<void> {
+  for (const { datname } of await database.query<{ datname: string }>(
+    "select datname from pg_database where datname not in ('template0', current_database())",
+  )) {
+    await database.execute(`alter database ${identifier(datname)} is_template false`)
+    await database.execute(`drop database ${identifier(datname)}`)
   }
 }
 
@@ -194,31 +204,18 @@ async function rewriteRows(database: Database, table: string): Promise<void> {
   await database.execute(`alter table ${table} drop column alopex_rewriting`)
 }
 
-/** User mappings and subscriptions hold passwords, and servers addresses. The servers stay: materialized views may depend on them. */
+/** User mappings and subscriptions hold passwords, servers addresses, wrappers either. The servers stay: materialized views may depend on them. */
 async function forgetConnections(database: Database): Promise<void> {
   const statements = await database.query<{ text: string }>(
     `select format('drop user mapping for %I server %I', usename, srvname) as text from pg_user_mappings
      union all select format('alter server %I options (drop %I)', srvname, option_name)
      from pg_foreign_server, pg_options_to_table(srvoptions)
+     union all select format('alter foreign data wrapper %I options (drop %I)', fdwname, option_name)
+     from pg_foreign_data_wrapper, pg_options_to_table(fdwoptions)
      union all select $$update ${SUBSCRIPTIONS} set connection = '', last_error = null$$ from pg_class c
      join pg_roles r on r.oid = relowner where c.oid = to_regclass('${SUBSCRIPTIONS}') and rolsuper`,
   )
   for (const { text } of statements) await database.execute(text)
-}
-
-const dropLargeObjects = (database: Database): Promise<unknown> =>
-  database.query('select lo_unlink(oid) from pg_largeobject_metadata')
-
-async function dropSchemas(database: Database): Promise<void> {
-  // A schema that belongs to an extension only goes with it.
-  const owners = await database.query<{ extname: string }>(
-    "select extname from pg_extension x join pg_depend on refobjid = x.oid where classid = 'pg_namespace'::regclass and deptype = 'e'",
-  )
-  for (const { extname } of owners) await database.execute(`drop extension if exists ${identifier(extname)} cascade`)
-  const schemas = await database.query<{ nspname: string }>(
-    "select nspname from pg_namespace where nspname !~ '^pg_' and nspname <> 'information_schema'",
-  )
-  for (const { nspname } of schemas) await database.execute(`drop schema ${identifier(nspname)} cascade`)
 }
 
 interface Table {
@@ -236,7 +233,7 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   )
   if (patterns.length === 0) return all.length
   // They belong to no table: as pg_dump --table, which leaves them out.
-  await dropLargeObjects(database)
+  await database.query('select lo_unlink(oid) from pg_largeobject_metadata')
   const wanted = patterns.flatMap((pattern) => {
     const found = tablesCalled(all, pattern, matches)
     if (found.length === 0) throw new Error(`no table is called ${pattern}`)

@@ -319,3 +319,15 @@ test("no trigger, rule or function of the database's own has a hand in the snaps
   const { rows } = await snapshotAfter({ alopex }, 'select n, array(table log) from t')
   expect(rows).toEqual([['1', '{}']])
 }, 60_000)
+
+test("roles' settings, wrappers' options and the database for maintenance stay behind", async () => {
+  const alopex = `create role app login; alter role app set app.key = 'xyzzy-role';
+    alter role app in database alopex set app.key = 'xyzzy-here'; alter role postgres in database postgres set app.key = 'xyzzy-there';
+    alter role postgres set timezone = 'Asia/Tokyo'; alter database alopex set app.name = 'shop';
+    create foreign data wrapper w options (password 'xyzzy-wrapper')`
+  const postgres = `alter database postgres set app.key = 'xyzzy-database'; create publication "xyzzy-publication";
+    create foreign data wrapper w options (password 'xyzzy-other')`
+  expect(
+    await snapshotAfter({ alopex, postgres }, "select current_setting('timezone'), current_setting('app.name')"),
+  ).toEqual({ rows: [['Asia/Tokyo', 'shop']], marked: null })
+}, 60_000)
