@@ -48,7 +48,13 @@ export const pbkdf2Sync = (
 ): Buffer => Buffer.from(pbkdf2(named(hash), password, salt, { c: iterations, dkLen: bytes }))
 
 export const randomBytes = (count: number): Buffer => Buffer.from(crypto.getRandomValues(new Uint8Array(count)))
-export const randomUUID = (): string => crypto.randomUUID()
+/** The browser's own is missing in a page that came by plain HTTP. */
+export function randomUUID(): string {
+  const bytes = randomBytes(16)
+  bytes[6] = (bytes[6]! & 0x0f) | 0x40
+  bytes[8] = (bytes[8]! & 0x3f) | 0x80
+  return bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
+}
 export const randomInt = (from: number, to?: number): number => {
   const [low, high] = to === undefined ? [0, from] : [from, to]
   const [a, b] = crypto.getRandomValues(new Uint32Array(2))
