@@ -29,7 +29,7 @@ import {
   requireRole,
   roleOf,
 } from './context.ts'
-import { changeSettings, requireDatabase } from './privileges/roles.ts'
+import { changeSettings, dropSettingsIn, requireDatabase } from './privileges/roles.ts'
 
 const me = (ddl: Ddl) => ddl.editor.role(roleOf(ddl))!
 
@@ -231,6 +231,7 @@ export function registerDatabases(): void {
     const sequences = [...session.server.catalogs.catalog(row.oid).ownAll('relation')].filter(
       (each) => each.kind === 'S',
     )
+    dropSettingsIn(ddl, row.oid)
     session.server.catalogs.removeDatabase(txn, row.oid)
     session.kv.scheduleRemoval(txn, databaseSpan(row.oid))
     editor.remove('database', row.oid)

@@ -259,13 +259,23 @@ export function registerRoles(): void {
       throw sqlError('42501', role.superuser ? 'must be superuser to alter superusers' : 'permission denied')
     const settings = changeSettings(ddl, role.settings?.[scope] ?? [], node.setstmt!)
     if (role.oid !== self.oid && tokensIn(settings) !== tokensIn(role.settings?.[scope] ?? [])) mayAlter(ddl, role, {})
-    amend(ddl, role.oid, `settings ${scope}`, ({ settings: before, ...rest }) => {
-      const all = { ...before, [scope]: settings }
-      if (settings.length === 0) delete (all as Record<string, unknown>)[scope]
-      return Object.keys(all).length === 0 ? rest : { ...rest, settings: all }
-    })
+    keepSettings(ddl, role.oid, scope, settings)
     return 'ALTER ROLE'
   })
+}
+
+function keepSettings(ddl: Ddl, role: Oid, scope: string, settings: readonly string[]): void {
+  amend(ddl, role, `settings ${scope}`, ({ settings: before, ...rest }) => {
+    const all = { ...before, [scope]: settings }
+    if (settings.length === 0) delete (all as Record<string, unknown>)[scope]
+    return Object.keys(all).length === 0 ? rest : { ...rest, settings: all }
+  })
+}
+
+/** Those of ALTER ROLE … IN DATABASE. */
+export function dropSettingsIn(ddl: Ddl, database: Oid): void {
+  const roles = [...ddl.editor.roles()].filter(({ settings }) => settings?.[database] !== undefined)
+  for (const { oid } of roles) keepSettings(ddl, oid, String(database), [])
 }
 
 export function requireDatabase(ddl: Ddl, name: string) {
