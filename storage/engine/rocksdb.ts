@@ -355,9 +355,12 @@ class Rocks implements RocksEngine {
     const w = this.#words
     this.#native.getMany(this.#keys, count)
     if (w[STATUS] === GROW) {
+      if (w[RESULT_B]! > PAGE_BYTES_MAX) throw tooWide(count)
       this.#growValues(w[RESULT_B]!)
       this.#native.getMany(this.#keys, count)
     }
+    // The size is told in 32 bits.
+    if (w[STATUS] === GROW) throw tooWide(count)
     if (w[STATUS] !== FOUND) throw this.#failure()
     return { buffer: this.#values, bytes: w[RESULT_B]!, count: w[RESULT_A]! }
   }
@@ -753,6 +756,10 @@ class Rocks implements RocksEngine {
     this.#native.registerBuffers(this.#control, this.#values)
   }
 }
+
+const PAGE_BYTES_MAX = 2 ** 31 - 1
+const tooWide = (count: number) =>
+  new EngineError('invalid', `${count} rows that are read together take more than 2 GiB`)
 
 /** As many as new logs and data files want at once. */
 function hasDescriptors(folder: string): boolean {

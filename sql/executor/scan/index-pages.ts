@@ -58,6 +58,15 @@ export interface IndexWay {
 
 /** Keys of the first batch of gets. */
 const FIRST_KEYS = 32
+/** The same where all keys are at hand. */
+const FIRST_LISTED_KEYS = 256
+/** What one batch of gets should bring at most. */
+const FETCHED_BYTES = 32 << 20
+
+/** How many keys the next batch may have, where its rows are as wide as these. */
+const keysAfter = ({ count, bytes }: Page): number =>
+  bytes === 0 ? BATCH_ROWS : Math.min(BATCH_ROWS, Math.ceil((FETCHED_BYTES * count) / bytes))
+
 /** Of an index scan that is expected to read fewer, the engine is not asked to keep anything. */
 export const NARROW_ROWS_MIN = 1000
 const NO_PREFIXES: readonly Key[] = []
@@ -138,7 +147,11 @@ export class IndexPages {
       if (this.#x.sliceOver()) return SLICE_OVER
     }
     if (!this.#way.fetches) return this.#nextPage(rows)
-    if (unwanted === 0) return this.#nextFetched()
+    if (unwanted === 0) {
+      const page = this.#nextFetched()
+      if (page !== undefined) this.#keys = Math.min(this.#keys, keysAfter(page))
+      return page
+    }
     const entries = this.#nextPage(rows)
     this.#fetched += entries?.count ?? 0
     return entries === undefined || entries.count <= unwanted
@@ -257,9 +270,12 @@ export function* rowsOfKeys(
   keys: readonly Key[],
   areEntries: boolean,
 ): Generator<Page | Pause, void, undefined> {
-  for (let from = 0; from < keys.length; from += BATCH_ROWS) {
-    const some = keys.length <= BATCH_ROWS ? keys : keys.slice(from, from + BATCH_ROWS)
-    yield x.txn.getMany(areEntries ? keysIn(x.txn.getMany(some), x.txn) : some)
+  for (let from = 0, size = FIRST_LISTED_KEYS; from < keys.length; ) {
+    const some = from === 0 && keys.length <= size ? keys : keys.slice(from, from + size)
+    const page = x.txn.getMany(areEntries ? keysIn(x.txn.getMany(some), x.txn) : some)
+    from += size
+    if (page.count > 0) size = keysAfter(page)
+    yield page
     if (x.sliceOver()) yield SLICE_OVER
   }
 }
