@@ -80,7 +80,7 @@ function makeRegistry(database: Database): Registry {
 export function serveMetrics(database: Database, host: string, port: number): Server {
   const registry = registryOf(database)
   const server = createServer((request, response) => {
-    const { pathname } = new URL(request.url ?? '/', 'http://localhost')
+    const pathname = URL.parse(request.url ?? '/', 'http://localhost')?.pathname
     if (request.method !== 'GET' && request.method !== 'HEAD') response.writeHead(405, { allow: 'GET, HEAD' }).end()
     else if (pathname === '/health') response.writeHead(200, { 'content-type': 'text/plain' }).end('ok\n')
     else if (pathname !== '/metrics') response.writeHead(404, { 'content-type': 'text/plain' }).end('see /metrics\n')

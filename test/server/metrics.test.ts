@@ -36,5 +36,6 @@ test('figures of databases, sessions and the process', async () => {
 test('health, and what is not there', async () => {
   expect((await fetch(`${address}/health`)).status).toBe(200)
   expect((await fetch(`${address}/`)).status).toBe(404)
+  expect((await fetch(`${address}//`)).status).toBe(404)
   expect((await fetch(`${address}/metrics`, { method: 'POST' })).status).toBe(405)
 })
