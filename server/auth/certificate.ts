@@ -22,12 +22,27 @@ const HASHES: Readonly<Record<string, string>> = {
   '2a8648ce3d040304': 'sha512',
 }
 
-/** One of these authorities has signed a client's certificate, and its time is now. That the client has its key, TLS has seen to. */
+const CLIENT_AUTHENTICATION = '1.3.6.1.5.5.7.3.2'
+/** The OID of the extension that says whether a certificate is an authority's, in DER. */
+const BASIC_CONSTRAINTS = Buffer.from('0603551d13', 'hex')
+
+/** One of these authorities has signed a certificate for a client, and the time of both is now. That the client has its key, TLS has seen to. */
 function isTrusted(certificate: X509Certificate, authorities: readonly X509Certificate[]): boolean {
-  const isSigned = authorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey))
-  const [from, to] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)]
-  return !certificate.ca && isSigned && from <= Date.now() && Date.now() <= to
+  const hasSigned = (issuer: X509Certificate): boolean =>
+    certificate.checkIssued(issuer) &&
+    isCurrent(issuer) &&
+    (maySign(issuer) || issuer.raw.equals(certificate.raw)) &&
+    certificate.verify(issuer.publicKey)
+  // Node's name for the extended key usage. Without one, a certificate is for every purpose.
+  const isForClients = (certificate.keyUsage as readonly string[] | undefined)?.includes(CLIENT_AUTHENTICATION) ?? true
+  return !certificate.ca && isForClients && isCurrent(certificate) && authorities.some(hasSigned)
 }
+
+const isCurrent = ({ validFrom, validTo }: X509Certificate): boolean =>
+  Date.parse(validFrom) <= Date.now() && Date.now() <= Date.parse(validTo)
+
+/** Old authorities do not say that they are one. */
+const maySign = ({ ca, raw }: X509Certificate): boolean => ca || !raw.includes(BASIC_CONSTRAINTS)
 
 /** Whom it names, if it is trusted. */
 export function certifiedName(

@@ -3,7 +3,8 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest'
+import { certifiedName, readAuthorities } from '../../server/auth/certificate.ts'
 import { parseHba } from '../../server/auth/hba.ts'
 import type { TlsFiles } from '../../server/pgwire/tls-channel.ts'
 import { startAlopex } from '../support/server.ts'
@@ -15,12 +16,14 @@ const read = (...names: string[]) => Buffer.concat(names.map((name) => readFileS
 const openssl = (words: string) => execFileSync('openssl', words.split(' '), { cwd: folder, stdio: 'pipe' })
 afterAll(() => rmSync(folder, { recursive: true }))
 
+const make = (name: string, isAuthority: boolean | undefined, signer?: string, more = '') =>
+  openssl(
+    `req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.crt${more}` +
+      (isAuthority === undefined ? '' : ` -addext basicConstraints=CA:${isAuthority}`) +
+      (signer === undefined ? '' : ` -CA ${signer}.crt -CAkey ${signer}.key`),
+  )
+
 beforeAll(() => {
-  const make = (name: string, isAuthority: boolean, signer?: string) =>
-    openssl(
-      `req -x509 -config /dev/null -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=${name} -keyout ${name}.key -out ${name}.crt` +
-        ` -addext basicConstraints=CA:${isAuthority}${signer === undefined ? '' : ` -CA ${signer}.crt -CAkey ${signer}.key`}`,
-    )
   make('root', true)
   make('middle', true, 'root')
   make('server', false, 'middle')
@@ -71,4 +74,34 @@ test("Node's extra certificates complete a chain, and its flags choose version a
     'select version, cipher from pg_stat_ssl where pid = pg_backend_pid()',
   ])
   expect(out).toBe(`TLSv1.2|${cipher}\n`)
+})
+
+const nameBy = (client: string, authority: string) =>
+  certifiedName(readAuthorities(read(`${client}.crt`))[0], readAuthorities(read(`${authority}.crt`)))
+
+test.each([
+  ['clientAuth', 'app'],
+  ['serverAuth,clientAuth', 'app'],
+  ['serverAuth', undefined],
+])('a certificate for %s names %s', (usage, name) => {
+  make('app', false, 'root', ` -addext extendedKeyUsage=${usage}`)
+  expect(nameBy('app', 'root')).toBe(name)
+})
+
+test('a certificate that says it is no authority stands for itself alone', () => {
+  make('single', false)
+  make('app', false, 'single')
+  expect([nameBy('single', 'single'), nameBy('app', 'single')]).toEqual(['single', undefined])
+  make('silent', undefined)
+  make('app', false, 'silent')
+  expect(nameBy('app', 'silent')).toBe('app')
+})
+
+test('an authority that has expired vouches for nobody', () => {
+  make('brief', true, undefined, ' -days 1')
+  make('app', false, 'brief', ' -days 9')
+  expect(nameBy('app', 'brief')).toBe('app')
+  const now = vi.spyOn(Date, 'now').mockReturnValue(Date.now() + 2 * 86_400_000)
+  onTestFinished(() => now.mockRestore())
+  expect(nameBy('app', 'brief')).toBeUndefined()
 })
