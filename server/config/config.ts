@@ -353,7 +353,7 @@ export function readWhatIsRight(
     ]),
     again: () => readConfig(args, environment, version, true) as Config,
   }
-  if (hostsOf(config.host).length === 0 && config.socketDir === undefined)
+  if (hostsOf(config.host).length === 0 && foldersOf(config.socketDir).length === 0)
     mistakes.push('there is nothing to listen on: give --host or --socket-dir')
   attempt(() => refuseOpenListen(config))
   return config
@@ -641,6 +641,13 @@ function level(said: Said | undefined): LogLevel {
     throw new ConfigError(`${said.origin} must be one of ${LOG_LEVELS.join(', ')}, not "${said.value}"`)
   return found
 }
+
+/** Of unix_socket_directories, which ALTER SYSTEM writes in double quotes. */
+export const foldersOf = (list = ''): readonly string[] =>
+  Array.from(
+    list.matchAll(/\s*"((?:[^"]|"")*)"\s*(?=,|$)|[^,]+/g),
+    ([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain.trim(),
+  ).filter((each) => each !== '')
 
 export const hostsOf = (host: string): readonly string[] =>
   host

@@ -9,7 +9,7 @@ import { once } from 'node:events'
 import { chmodSync, unlinkSync } from 'node:fs'
 import { type AddressInfo, connect } from 'node:net'
 import type { Database } from '../../sql/session/session.ts'
-import { type Config, ConfigError, hostsOf } from '../config/config.ts'
+import { type Config, ConfigError, foldersOf, hostsOf } from '../config/config.ts'
 import type { Log } from '../monitoring/log.ts'
 import type { ListenAddress, Listener } from './listener.ts'
 
@@ -35,7 +35,7 @@ export async function listenAll(
     }
     await onWhatThereIs(word, listen, port, '')
   }
-  for (const folder of hostsOf(config.socketDir ?? ''))
+  for (const folder of foldersOf(config.socketDir))
     bound.push(await listenOnFile(listener, `${folder}/.s.PGSQL.${port}`, database))
   return bound
 }

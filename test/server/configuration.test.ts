@@ -1,5 +1,5 @@
 /** ALTER SYSTEM, pg_reload_conf and what pg_settings tells of them, on a server process. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import pg from 'pg'
@@ -154,7 +154,10 @@ test('ALTER SYSTEM writes options so that the server can read them', async () =>
   const run = await connect()
   await run("alter system set max_connections = '0x40'")
   await run("alter system set ssl = 'f'")
+  mkdirSync(join(folder, 'a,"b'))
+  await run(`alter system set unix_socket_directories = '${folder}', '${folder}/a,"b'`)
   await server.stop()
   await server.start()
+  expect(server.readyLine).toContain(`${folder}/.s.PGSQL.${server.port}, ${folder}/a,"b/.s.PGSQL.${server.port}`)
   expect(await (await connect())('show max_connections')).toEqual([['64']])
 })
