@@ -649,11 +649,14 @@ export const foldersOf = (list = ''): readonly string[] =>
     ([plain, quoted]) => quoted?.replaceAll('""', '"') ?? plain.trim(),
   ).filter((each) => each !== '')
 
-export const hostsOf = (host: string): readonly string[] =>
-  host
-    .split(',')
-    .map((each) => each.trim())
-    .filter((each) => each !== '')
+/** Without those that another one includes: an address cannot be listened on twice. */
+export function hostsOf(host: string): readonly string[] {
+  const all = new Set(host.split(',').map((each) => each.trim()))
+  // To Node, `::` is all of IPv4 too.
+  if (all.has('0.0.0.0') && all.has('::')) return ['*']
+  const isLocalhost = (each: string): boolean => all.has('localhost') && (each === '127.0.0.1' || each === '::1')
+  return [...all].filter((each) => each !== '' && !isLocalhost(each))
+}
 
 /** Only this machine can reach it. */
 export const isLoopback = (host: string): boolean =>

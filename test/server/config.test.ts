@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { type Config, readConfig } from '../../server/config/config.ts'
+import { type Config, hostsOf, readConfig } from '../../server/config/config.ts'
 import { beginLinesWith, createLog } from '../../server/monitoring/log.ts'
 import { coresOfQuota } from '../../server/threads/cores.ts'
 
@@ -235,4 +235,12 @@ test('settings that are options count in whichever case they are written', () =>
 
 test('a byte order mark is no part of the first password', () => {
   expect(read(['--password-file', file('\ufeffsecret\r\n')]).firstPassword).toBe('secret')
+})
+
+test('an address that a list has twice is listened on once', () => {
+  expect(['localhost, 127.0.0.1', '0.0.0.0,::', '::1,127.0.0.1,::1'].map(hostsOf)).toEqual([
+    ['localhost'],
+    ['*'],
+    ['::1', '127.0.0.1'],
+  ])
 })
