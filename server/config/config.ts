@@ -251,15 +251,15 @@ export interface Answered {
   readonly text: string
 }
 
-/** `args` without node and the script. Throws ConfigError, which names every mistake. */
+/** `args` without node and the script; `openData`: at a reload, the folder that the server runs on. Throws ConfigError, which names every mistake. */
 export function readConfig(
   args: readonly string[],
   environment: Readonly<Record<string, string | undefined>>,
   version: string,
-  isAgain = false,
+  openData?: string,
 ): Config | Answered {
   const mistakes: string[] = []
-  const config = readWhatIsRight(args, environment, version, mistakes, isAgain)
+  const config = readWhatIsRight(args, environment, version, mistakes, openData)
   if (mistakes.length > 0) throw new ConfigError(mistakes.join('\n'))
   return config
 }
@@ -270,7 +270,7 @@ export function readWhatIsRight(
   environment: Readonly<Record<string, string | undefined>>,
   version: string,
   mistakes: string[],
-  isAgain = false,
+  openData?: string,
 ): Config | Answered {
   const attempt = noting(mistakes)
   const flags = parseFlags(args, version)
@@ -291,7 +291,7 @@ export function readWhatIsRight(
     ? said('port')?.value
     : undefined
   const data = attempt(() => text(said('data'))) ?? (replicaPort === undefined ? './data' : `./data-${replicaPort}`)
-  const fromSystem = readFile(systemFileOf(data), true, attempt)
+  const fromSystem = readFile(systemFileOf(openData ?? data), true, attempt)
   places.splice(2, 0, fromSystem.options)
   const settings = strongest([...fromFile.settings, ...fromSystem.settings, ...flags.settings])
 
@@ -341,7 +341,8 @@ export function readWhatIsRight(
     token: textOf('token'),
     insecureListen: attempt(() => flag(said('insecure-listen'))) ?? false,
     // Its file may be gone since.
-    firstPassword: isAgain ? undefined : attempt(() => firstPassword(passwordFile, environment[PASSWORD])),
+    firstPassword:
+      openData !== undefined ? undefined : attempt(() => firstPassword(passwordFile, environment[PASSWORD])),
     settings: new Map([...settings].map(([name, { value }]) => [name, value])),
     settingOrigins: new Map([...settings].map(([name, { origin }]) => [name, origin])),
     settingPlaces: new Map([
@@ -351,7 +352,7 @@ export function readWhatIsRight(
       }),
       ...[...settings].map(([name, { place }]) => [name, place] as const),
     ]),
-    again: () => readConfig(args, environment, version, true) as Config,
+    again: () => readConfig(args, environment, version, openData ?? data) as Config,
   }
   if (hostsOf(config.host).length === 0 && foldersOf(config.socketDir).length === 0)
     mistakes.push('there is nothing to listen on: give --host or --socket-dir')

@@ -244,3 +244,11 @@ test('an address that a list has twice is listened on once', () => {
     ['::1', '127.0.0.1'],
   ])
 })
+
+test('a reload reads what ALTER SYSTEM wrote in the folder that is open, whichever is named now', () => {
+  const data = mkdtempSync(join(folder, 'data-'))
+  writeFileSync(join(data, 'alopex.auto.toml'), '[settings]\nlog_statement = "ddl"\n')
+  const config = read(['--config', file(`data = "${data}"`)])
+  file('data = "elsewhere"')
+  expect(config.again()).toMatchObject({ data: 'elsewhere', settings: new Map([['log_statement', 'ddl']]) })
+})
