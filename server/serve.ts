@@ -88,9 +88,12 @@ export async function serve(config: Config, version: string, open: OpenTopology)
     await topology.close(0)
     throw error
   }
-  configuration.files = (next) => {
-    const [hba, tls] = [readHba({ ...next, hba: config.hba }), readTls(next)]
-    withTls(next, () => listener.reload(hba, tls ?? topology.tls))
+  configuration.files = {
+    'the HBA rules': (next) => listener.takeRules(readHba({ ...next, hba: config.hba })),
+    'the TLS certificates'(next) {
+      const tls = readTls(next)
+      withTls(next, () => listener.takeKeys(tls ?? topology.tls))
+    },
   }
   runs({ listener, topology, visitors: receiveVisitors(resolve(config.data), topology.database, log) })
   watchSubscriptions(topology.database, log)

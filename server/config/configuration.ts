@@ -22,12 +22,14 @@ export class ServerConfiguration implements Configuration {
   readonly #file: string
   readonly #awaitingRestart = new Set<string>()
   readonly #listeners = new Set<() => void>()
-  /** Takes what else is read from files; throws when it will not do. */
-  files: (config: Config) => void = () => {}
+  /** The last that had no mistakes. */
+  #latest: Config
+  /** What else is read from files, by its name in the log. Each throws ConfigError when it will not do, and holds up no other. */
+  files: Readonly<Record<string, (config: Config) => void>> = {}
 
   /** Throws ConfigError for wrong values, with their places. */
   constructor(config: Config, log: Log) {
-    this.#config = config
+    this.#config = this.#latest = config
     this.#log = log
     this.#file = systemFileOf(config.data)
     this.#layers = layersOf(config)
@@ -73,15 +75,20 @@ export class ServerConfiguration implements Configuration {
     for (const listener of this.#listeners) listener()
   }
 
-  /** Undefined where the files have mistakes, which are logged. */
+  /** Undefined where the files of settings have mistakes, which are logged. */
   #readAgain(): Config | undefined {
+    const next = this.#attempt('the settings', () => this.#config.again())
+    this.#latest = next ?? this.#latest
+    for (const [what, take] of Object.entries(this.files)) this.#attempt(what, () => take(this.#latest))
+    return next
+  }
+
+  #attempt<T>(what: string, read: () => T): T | undefined {
     try {
-      const next = this.#config.again()
-      this.files(next)
-      return next
+      return read()
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
-      for (const mistake of error.message.split('\n')) this.#log.error(`nothing was changed: ${mistake}`)
+      for (const mistake of error.message.split('\n')) this.#log.error(`${what} stay as they were: ${mistake}`)
       return undefined
     }
   }

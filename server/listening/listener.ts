@@ -59,8 +59,10 @@ export type Arrival = Omit<ConnectOptions, 'idleSink' | 'onTerminate'>
 export interface Listener {
   /** May be called more than once. Rejects with Node's error (EADDRINUSE, EACCES, …). */
   listen(address: ListenAddress): Promise<ListenAddress>
-  /** Takes new rules and keys for connections to come. Throws and changes nothing when the keys do not fit. */
-  reload(hba: readonly HbaRule[], tls: TlsFiles | undefined): void
+  /** For connections to come. */
+  takeRules(hba: readonly HbaRule[]): void
+  /** Likewise. Throws and changes nothing when they do not fit. */
+  takeKeys(tls: TlsFiles | undefined): void
   /** For other doors: the rules and keys as they are now. */
   readonly hba: readonly HbaRule[]
   readonly keys: Keys | undefined
@@ -178,9 +180,12 @@ class PgListener implements Listener {
     })
   }
 
-  reload(hba: readonly HbaRule[], tls: TlsFiles | undefined): void {
-    this.#identity = identityOf(tls, this.#pump)
+  takeRules(hba: readonly HbaRule[]): void {
     this.#hba = hba
+  }
+
+  takeKeys(tls: TlsFiles | undefined): void {
+    this.#identity = identityOf(tls, this.#pump)
   }
 
   async close(graceMs: number): Promise<void> {

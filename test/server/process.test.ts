@@ -101,7 +101,7 @@ describe('a server process', () => {
     expect(await psql(server.port, ['-At', '-c', 'select 1'])).toMatchObject({ out: '1\n' })
     writeFileSync(hba, 'host all all nonsense\n')
     server.child.kill('SIGHUP')
-    await eventually(() => server.err.includes(`nothing was changed: ${hba}:1: `))
+    await eventually(() => server.err.includes(`the HBA rules stay as they were: ${hba}:1: `))
     expect(await psql(server.port, ['-At', '-c', 'select 1'])).toMatchObject({ out: '1\n' })
     server.child.kill('SIGTERM')
     expect(await server.exited).toBe(0)
