@@ -142,7 +142,10 @@ function withTls<T>({ tlsCert, tlsKey, tlsCa }: Config, use: () => T): T {
 function readHba(config: Config): readonly HbaRule[] {
   if (config.hba === undefined) return defaultRules(config.insecureListen)
   try {
-    return parseHba(readFileSync(config.hba, 'utf8'), config.hba)
+    const rules = parseHba(readFileSync(config.hba, 'utf8'), config.hba)
+    // Such as one that is being written: nobody could connect.
+    if (rules.length === 0) throw new HbaError(`${config.hba} contains no entries`)
+    return rules
   } catch (error) {
     if (error instanceof HbaError) throw new ConfigError(error.message)
     throw new ConfigError(`could not read ${config.hba}: ${(error as Error).message}`)

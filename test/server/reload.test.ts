@@ -61,3 +61,8 @@ test.each([
   expect([await ask('show work_mem'), await isStrict(), await isRenewed()]).toEqual(expected)
   await eventually(() => server.said.includes(file(name)))
 })
+
+test('an HBA file without entries is not taken', async () => {
+  await reload({ hba: '# nothing\n' })
+  expect(await ask('select 1')).toBe('1')
+})
