@@ -12,6 +12,7 @@ import { SqlError } from '../../sql/types/error.ts'
 import type { Log } from '../monitoring/log.ts'
 import { type Config, ConfigError, systemFileOf, variableOfSetting } from './config.ts'
 import { alterSetting, writeSettings } from './system-file.ts'
+import { warnOfSettings } from './warnings.ts'
 
 type Layers = ReadonlyMap<string, Layer>
 
@@ -106,7 +107,11 @@ export class ServerConfiguration implements Configuration {
           this.#awaitingRestart.add(name)
           this.#log.warn(`parameter "${name}" cannot be changed without restarting the server`)
         } else if (after === undefined) this.#log.info(`parameter "${name}" reset to default`)
-        else this.#log.info(`parameter "${name}" changed to "${after[1]}"`)
+        else {
+          this.#log.info(`parameter "${name}" changed to "${after[1]}"`)
+          const settings = new Map([...next.settings].filter(([said]) => said.toLowerCase() === name.toLowerCase()))
+          for (const warning of warnOfSettings({ ...next, settings })) this.#log.warn(warning)
+        }
       }
       if (wrong === undefined && !isOfProcess) continue
       if (before === undefined) layers.delete(name)

@@ -66,3 +66,8 @@ test('an HBA file without entries is not taken', async () => {
   await reload({ hba: '# nothing\n' })
   expect(await ask('select 1')).toBe('1')
 })
+
+test('a reload tells of a setting that does nothing', async () => {
+  await reload({ toml: '[settings]\nssl_crl_file = "revoked.crl"' })
+  await eventually(() => server.said.includes('ssl_crl_file has no effect'))
+})
