@@ -192,6 +192,8 @@ interface Running {
 function handleSignals(configuration: ServerConfiguration, log: Log): (running: Running) => void {
   let running: Running | undefined
   let stopping = false
+  // The files are read before the store opens, which may take long.
+  let isReloadDue = false
   const stop = (signal: string): void => {
     if (stopping) {
       log.warn(`${signal} again: stopping at once`)
@@ -222,8 +224,8 @@ function handleSignals(configuration: ServerConfiguration, log: Log): (running: 
   process.on('SIGTERM', stop)
   process.on('SIGINT', stop)
   process.on('SIGHUP', () => {
-    // What is being started reads them anyway.
-    if (running !== undefined) configuration.reload()
+    if (running === undefined) isReloadDue = true
+    else configuration.reload()
   })
   const die = (error: unknown): void => {
     log.fatal({ err: error }, 'the server stops because of an error that nothing handled')
@@ -236,5 +238,6 @@ function handleSignals(configuration: ServerConfiguration, log: Log): (running: 
   )
   return (started) => {
     running = started
+    if (isReloadDue) configuration.reload()
   }
 }

@@ -1,7 +1,8 @@
 /** The process from its ready line to its exit code, with real signals. */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -105,6 +106,20 @@ describe('a server process', () => {
     expect(await psql(server.port, ['-At', '-c', 'select 1'])).toMatchObject({ out: '1\n' })
     server.child.kill('SIGTERM')
     expect(await server.exited).toBe(0)
+  })
+
+  test('a SIGHUP during the start is not lost', async () => {
+    const [hba, next] = [join(folder, 'slow.conf'), join(folder, 'next.conf')]
+    execFileSync('mkfifo', [hba])
+    const starting = ready(['--hba', hba])
+    // Opens when the server reads.
+    const pipe = await open(hba, 'w')
+    writeFileSync(next, 'host all all all reject\n')
+    renameSync(next, hba)
+    running.at(-1)!.child.kill('SIGHUP')
+    await pipe.writeFile('host all all all trust\n')
+    await pipe.close()
+    expect((await psql((await starting).port, ['-c', 'select 1'])).err).toContain('pg_hba.conf rejects connection')
   })
 
   test('a port in use, a broken HBA file, keys that do not fit: one line and exit code 1', async () => {
