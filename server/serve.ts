@@ -227,6 +227,8 @@ function handleSignals(configuration: ServerConfiguration, log: Log): (running: 
     if (running === undefined) isReloadDue = true
     else configuration.reload()
   })
+  // Node.js would open its debugger, which asks no user of the machine who they are.
+  process.on('SIGUSR1', () => log.info('SIGUSR1 is ignored'))
   const die = (error: unknown): void => {
     log.fatal({ err: error }, 'the server stops because of an error that nothing handled')
     process.exit(1)

@@ -71,3 +71,9 @@ test('a reload tells of a setting that does nothing', async () => {
   await reload({ toml: '[settings]\nssl_crl_file = "revoked.crl"' })
   await eventually(() => server.said.includes('ssl_crl_file has no effect'))
 })
+
+test('SIGUSR1 opens no debugger', async () => {
+  process.kill(server.pid, 'SIGUSR1')
+  await eventually(() => server.said.includes('SIGUSR1 is ignored'))
+  expect(server.said).not.toContain('Debugger')
+})
