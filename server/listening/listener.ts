@@ -149,17 +149,7 @@ class PgListener implements Listener {
   }
 
   listen(address: ListenAddress): Promise<ListenAddress> {
-    const idleSeconds = Number.parseInt(this.#database.setting('tcp_keepalives_idle'), 10)
-    const idleMs = Number.isFinite(idleSeconds) ? idleSeconds * 1000 : 0
-    const server = createServer(
-      {
-        noDelay: true,
-        allowHalfOpen: true,
-        keepAlive: true,
-        keepAliveInitialDelay: idleMs,
-      },
-      (socket) => this.#accept(socket),
-    )
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, (socket) => this.#accept(socket))
     this.#servers.push(server)
     if (this.#isBackground) server.unref()
     return new Promise((resolve, reject) => {
@@ -172,7 +162,7 @@ class PgListener implements Listener {
         )
         if (this.#pump) {
           const room = () => Math.min(UNKNOWN_CLIENTS_MAX, this.#connectionsMax + CANCELS_MIN - this.#sockets.size)
-          watchBacklog(server, (socket) => this.#accept(socket.setNoDelay().setKeepAlive(true, idleMs)), room)
+          watchBacklog(server, (socket) => this.#accept(socket.setNoDelay()), room)
         }
         const bound = server.address()
         resolve(typeof bound === 'string' || bound === null ? address : addressOf(bound))
@@ -215,6 +205,7 @@ class PgListener implements Listener {
       return
     }
     this.#sockets.add(socket)
+    socket.setKeepAlive(true, durationMs(this.#database.setting('tcp_keepalives_idle'), 0))
     const client = new Client(socket, this.#messageBytesMax, () => this.#identity)
     if (this.#isOn('log_connections')) this.#log.info(`connection received: ${client.from}`)
     socket.once('close', () => {

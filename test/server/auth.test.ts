@@ -1,9 +1,10 @@
 /** Who gets in: HBA rules and methods, SCRAM with and without channel binding over real TLS, limits, time-outs. */
 import { createHash, randomBytes } from 'node:crypto'
+import { Socket } from 'node:net'
 import { connect as tlsConnect } from 'node:tls'
 import pg from 'pg'
 import postgres from 'postgres'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest'
 import { endPointHash } from '../../server/auth/certificate.ts'
 import { defaultRules, parseHba } from '../../server/auth/hba.ts'
 import { startScram } from '../../server/auth/scram.ts'
@@ -395,4 +396,11 @@ describe('SCRAM by the book', () => {
     }
     expect(makeMd5Verifier('p', 'u')).toBe(`md5${createHash('md5').update('pu').digest('hex')}`)
   })
+})
+
+test('tcp_keepalives_idle is read with its unit', async () => {
+  const keepAlive = vi.spyOn(Socket.prototype, 'setKeepAlive')
+  onTestFinished(() => keepAlive.mockRestore())
+  await psql((await serve(undefined, { tcp_keepalives_idle: '10min' })).port, select, as('open'))
+  expect(keepAlive).toHaveBeenCalledWith(true, 600_000)
 })
