@@ -39,6 +39,7 @@ const derive = promisify(pbkdf2)
 
 export async function authenticate(method: Exclude<HbaMethod, 'reject' | 'cert'>, applicant: Applicant): Promise<void> {
   const { role, user } = applicant
+  if (role === undefined) applicant.remark(`Role "${user}" does not exist.`)
   const stored = role === undefined ? undefined : usablePassword(role, applicant)
   switch (method) {
     case 'trust':

@@ -240,7 +240,8 @@ class PgListener implements Listener {
       this.#log.error({ err: thrown }, 'internal error during start-up')
       error = sqlError('XX000', `internal error: ${thrown instanceof Error ? thrown.message : String(thrown)}`)
     }
-    this.#log.fatal({ session: client.logged, detail: error.fields.detail, address: client.address }, error.message)
+    const detail = error.code === '28P01' ? client.remark : error.fields.detail
+    this.#log.fatal({ session: client.logged, detail, address: client.address }, error.message)
     const { output } = client.handshake
     messages.errorResponse(output.to, sqlError(error.code, error.message, { ...error.fields, severity: 'FATAL' }))
     endSoon(client.handshake)
@@ -434,7 +435,9 @@ class PgListener implements Listener {
         if (type !== PASSWORD_MESSAGE) throw sqlError('08P01', `expected ${expected}, got message type ${type}`)
         return buffer.subarray(from, end)
       },
-      remark: (detail) => this.#log.debug({ user, address }, detail),
+      remark(detail) {
+        client.remark = detail
+      },
     })
   }
 
@@ -458,6 +461,8 @@ class Client {
   slot = false
   /** Undefined until its start-up packet has come: from then on it can be told why it is turned away. */
   logged: LoggedSession | undefined
+  /** Why no password will do, which the client is not told. */
+  remark: string | undefined
   #timer: NodeJS.Timeout | undefined
 
   constructor(socket: Socket, messageBytesMax: number | undefined, directTls: () => Keys | undefined) {

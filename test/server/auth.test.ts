@@ -404,3 +404,13 @@ test('tcp_keepalives_idle is read with its unit', async () => {
   await psql((await serve(undefined, { tcp_keepalives_idle: '10min' })).port, select, as('open'))
   expect(keepAlive).toHaveBeenCalledWith(true, 600_000)
 })
+
+test.each([
+  ['expired', 'User "expired" has an expired password.'],
+  ['open', 'User "open" has no password assigned.'],
+  ['nobody', 'Role "nobody" does not exist.'],
+])('the log says why %s is refused, and the client is not told', async (user, detail) => {
+  const { port, logged } = await serve('host all all all scram-sha-256')
+  expect((await psql(port, select, as(user))).err).not.toContain(detail)
+  expect(logged.join('')).toContain(`DETAIL:  ${detail}`)
+})
