@@ -58,6 +58,9 @@ const UNDECLARED = `SELECT format('%I.%I', nspname, relname) AS name,
     AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') ORDER BY 1`
 const SEQUENCES = `SELECT format('%I.%I', nspname, relname) AS name, seqincrement::text AS step
   FROM pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid`
+const EVENT_TRIGGERS = `SELECT format('ALTER EVENT TRIGGER %I', evtname) AS alter,
+    CASE evtenabled WHEN 'A' THEN 'ENABLE ALWAYS' WHEN 'R' THEN 'ENABLE REPLICA' ELSE 'ENABLE' END AS enable
+  FROM pg_event_trigger WHERE evtenabled <> 'D'`
 const END_BLOCKERS = `SELECT pg_terminate_backend(blocker) FROM pg_stat_activity, unnest(pg_blocking_pids(pid)) blocker
   WHERE application_name = current_setting('application_name') AND usename = session_user AND blocker <> 0`
 const CLEARING_MS = 500
@@ -113,6 +116,17 @@ export class OwnDatabase {
     })
   }
 
+  /** Event triggers are not told: one that raises would stop a node where there is no way back, and at each start again. */
+  #alter<T>(work: (sql: Runner) => Promise<T>): Promise<T> {
+    return this.#run(async (sql) => {
+      const triggers = await sql.query<{ alter: string; enable: string }>(EVENT_TRIGGERS)
+      for (const { alter } of triggers) await sql.execute(`${alter} DISABLE`)
+      const result = await work(sql)
+      for (const { alter, enable } of triggers) await sql.execute(`${alter} ${enable}`)
+      return result
+    })
+  }
+
   isDeclared(): Promise<boolean> {
     return this.#run(
       async (sql) => (await sql.query("SELECT WHERE to_regclass('alopex_sync.apart') IS NOT NULL")).length > 0,
@@ -126,9 +140,9 @@ export class OwnDatabase {
     // Sequences give numbers also where no table can be written.
     const hasSequences = (await this.#run((sql) => sql.query(`${SEQUENCES} LIMIT 1`))).length > 0
     if (left.length === tables.length && !hasSequences && !(await this.#run(hasSchema))) return left
-    await this.#run((sql) => this.#claim(sql, writer))
+    await this.#alter((sql) => this.#claim(sql, writer))
     for (const { name } of tables.filter(({ maySync }) => maySync))
-      await this.#run(async (sql) => {
+      await this.#alter(async (sql) => {
         await sql.execute(`ALTER TABLE ${name} SET (alopex.sync = on)`)
         await sql.execute('INSERT INTO alopex_sync.apart (name) VALUES ($1) ON CONFLICT DO NOTHING', [name])
       }).catch((error: unknown) => {
@@ -182,7 +196,7 @@ export class OwnDatabase {
 
   /** `all`: every peer; each has all that is recorded so far. */
   deal(all: readonly Identity[], place: number): Promise<void> {
-    return this.#run(async (sql) => {
+    return this.#alter(async (sql) => {
       const { id, writer } = all[place]!
       if (
         (await sql.execute('UPDATE alopex_sync.node SET id = $1, writer = $2 WHERE writer <> $2', [id, writer])) === 0
@@ -213,7 +227,7 @@ export class OwnDatabase {
   /** `given`: of all peers; none where they never parted. `hasLostPeers`: but for those that were removed. */
   async restore(given: readonly LastValues[], hasLostPeers = false): Promise<void> {
     if (!(await this.isDeclared())) return
-    await this.#run(async (sql) => {
+    await this.#alter(async (sql) => {
       const givenOf = (name: string) => given.map((each) => BigInt(each[name]!))
       if (given.length > 0) await reuniteSequences(queryOf(sql), givenOf, hasLostPeers)
       await endSync(queryOf(sql))
@@ -243,7 +257,7 @@ export class OwnDatabase {
 
   /** In a store that is no peer's, but may be the copy of one. Gives what a person has to know. */
   leavePeers(): Promise<readonly string[]> {
-    return this.#run((sql) => leavePeers(queryOf(sql)))
+    return this.#alter((sql) => leavePeers(queryOf(sql)))
   }
 
   close(): Promise<void> {

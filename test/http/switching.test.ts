@@ -1,0 +1,34 @@
+/** Changes of shape that meet what users have set up, or a node that is late. */
+import { expect, test } from 'vitest'
+import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+import type { TestServer } from '../support/server.ts'
+
+async function pair(script: string) {
+  const start = nodeStarter()
+  const a = await start('a')
+  await ask(a, script)
+  return { start, a, b: await start('b', '--mode', 'replica', ...following(a)) }
+}
+/** Of a cluster that has the sequence `s`. */
+async function untilWriting(consistency: string, ...nodes: TestServer[]): Promise<void> {
+  for (const at of nodes) await untilAnswer(at, "select alopex_consistency(), nextval('s') > 0", [[consistency, true]])
+}
+async function switchTo(consistency: string, ...nodes: TestServer[]): Promise<void> {
+  await ask(nodes[0]!, `select alopex_set_consistency('${consistency}')`)
+  await untilWriting(consistency, ...nodes)
+}
+
+test('event triggers that raise stop no switch, and stay as they were', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair(`create sequence s; create table t (id serial primary key);
+    create function guard() returns event_trigger language plpgsql as $$ begin raise 'no DDL here'; end $$;
+    create event trigger drops on sql_drop execute function guard();
+    create event trigger resting on sql_drop execute function guard();
+    create event trigger sequences on ddl_command_start when tag in ('ALTER SEQUENCE') execute function guard();
+    alter event trigger resting disable; alter event trigger sequences enable always`)
+  await switchTo('ap', a, b)
+  await ask(b, 'insert into t default values')
+  await switchTo('cp', a, b)
+  expect(await ask(a, 'select count(*)::int from t')).toEqual([[1]])
+  expect(await ask(b, 'select evtenabled from pg_event_trigger order by evtname')).toEqual([['O'], ['D'], ['A']])
+  await expect(ask(a, 'drop table t')).rejects.toThrow('no DDL here')
+})
