@@ -1,4 +1,5 @@
 /** Changes of shape that meet what users have set up, or a node that is late. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
@@ -31,4 +32,15 @@ test('event triggers that raise stop no switch, and stay as they were', { timeou
   expect(await ask(a, 'select count(*)::int from t')).toEqual([[1]])
   expect(await ask(b, 'select evtenabled from pg_event_trigger order by evtname')).toEqual([['O'], ['D'], ['A']])
   await expect(ask(a, 'drop table t')).rejects.toThrow('no DDL here')
+})
+
+test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS }, async () => {
+  const many = Array.from({ length: 300 }, (_, n) => `create sequence s${n}`)
+  const { a, b } = await pair(['create sequence s', ...many].join(';'))
+  await ask(a, "select alopex_set_consistency('ap')")
+  process.kill(b.pid, 'SIGSTOP')
+  await untilWriting('ap', a).finally(() => process.kill(b.pid, 'SIGCONT'))
+  while (!b.said.includes('writes apart')) await sleep(5)
+  await untilAnswer(a, "select alopex_set_consistency('cp') is not null", [[true]])
+  await untilWriting('cp', a, b)
 })

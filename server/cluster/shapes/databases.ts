@@ -228,7 +228,8 @@ export class OwnDatabase {
   async restore(given: readonly LastValues[], hasLostPeers = false): Promise<void> {
     if (!(await this.isDeclared())) return
     await this.#alter(async (sql) => {
-      const givenOf = (name: string) => given.map((each) => BigInt(each[name]!))
+      // A peer of an earlier release names none where it was frozen before it had given any.
+      const givenOf = (name: string) => given.flatMap((each) => each[name] ?? []).map(BigInt)
       if (given.length > 0) await reuniteSequences(queryOf(sql), givenOf, hasLostPeers)
       await endSync(queryOf(sql))
       if (await hasSubscriptions(sql))

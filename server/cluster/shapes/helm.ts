@@ -145,6 +145,8 @@ export class Helm {
         this.part(request.apart)
         return null
       case 'freeze':
+        // A peer that is still opening could tell of some databases only.
+        await this.#changing
         if (this.#peers === undefined) throw changingShape()
         this.#freezes++
         this.#note({ isFrozen: true })
