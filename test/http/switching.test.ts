@@ -44,3 +44,15 @@ test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS 
   await untilAnswer(a, "select alopex_set_consistency('cp') is not null", [[true]])
   await untilWriting('cp', a, b)
 })
+
+test('nodes do not part again without a peer that is not back yet', { timeout: LIMIT_MS }, async () => {
+  const { start, a, b } = await pair('create sequence s; create table t (id serial primary key)')
+  const c = await start('c', '--mode', 'replica', ...following(a))
+  await switchTo('ap', a, b, c)
+  await ask(a, "select alopex_set_consistency('cp', 'majority')")
+  await c.kill()
+  await untilWriting('cp', a, b)
+  await expect(ask(a, "select alopex_set_consistency('ap')")).rejects.toThrow('the node "c" cannot be reached')
+  await c.start()
+  await untilWriting('cp', c)
+})

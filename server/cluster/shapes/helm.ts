@@ -432,8 +432,11 @@ export class Helm {
         hint: `Remove "${other.name}" first.`,
       })
     refuseOlder(members)
-    const gone = node.nodes().find(({ state }) => state === 'unreachable')
-    if (gone !== undefined) throw outOfReach(gone.name)
+    // A peer that is not back from the last time would find nobody to let it in.
+    const gone =
+      node.nodes().find(({ state }) => state === 'unreachable')?.name ??
+      node.agreement.returning?.find((peer) => !members.some((member) => member.name === peer))
+    if (gone !== undefined) throw outOfReach(gone)
     const epoch = randomBytes(6).toString('hex')
     let unsynced: string[] = []
     const resting: string[] = []
