@@ -56,3 +56,12 @@ test('nodes do not part again without a peer that is not back yet', { timeout: L
   await c.start()
   await untilWriting('cp', c)
 })
+
+test("a database's default role does not hold for the nodes' own sessions", { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair('create sequence s; create table t (id serial primary key); create role app')
+  await ask(a, 'grant all on s to app; alter database postgres set role = app')
+  for (const consistency of ['ap', 'cp']) {
+    await ask(a, `set role none; select alopex_set_consistency('${consistency}')`)
+    await untilWriting(consistency, a, b)
+  }
+})

@@ -41,6 +41,7 @@ export const POLICY: RetryPolicy = { batchSize: 256, maxRetries: 5, retryInterva
 export const RESTING = `rests while the consistency is "ap", and its publisher keeps all changes meanwhile`
 const SETTINGS = Object.entries({
   application_name: 'alopex peer',
+  role: 'none',
   statement_timeout: '0',
   idle_session_timeout: '0',
   idle_in_transaction_session_timeout: '0',

@@ -27,6 +27,8 @@ import {
 } from '../members/entrance.ts'
 
 const EXPECT_MS = 2000
+/** Whatever the defaults of a database or role say, a node that is asked by another answers itself, and as a superuser. */
+const OWN_SETTINGS = Object.entries({ role: 'none', 'alopex.read_from': 'nearest', 'alopex.max_staleness': '-1' })
 
 export class Switchboard implements Database {
   #current: Database | undefined
@@ -71,7 +73,8 @@ export class Switchboard implements Database {
     if (client === undefined) {
       // Nodes ask each other in a database that may have moved away, or been dropped. They cannot always come again for
       // another: a token is spent, and the rules of --hba may name only this one.
-      const own = { ...options, user: user.name, parameters: new Map(options.parameters).set(MOVED_TO, '') }
+      const parameters = new Map([...OWN_SETTINGS, ...options.parameters]).set(MOVED_TO, '')
+      const own = { ...options, user: user.name, parameters }
       const named = options.database === MAINTENANCE_DATABASE ? undefined : options.database
       return inMaintenanceDatabase((database) => this.#ready.connect({ ...own, database }), named)
     }
