@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+import { urlOf } from '../support/doors.ts'
 import type { TestServer } from '../support/server.ts'
 
 async function pair(script: string) {
@@ -64,4 +65,14 @@ test("a database's default role does not hold for the nodes' own sessions", { ti
     await ask(a, `set role none; select alopex_set_consistency('${consistency}')`)
     await untilWriting(consistency, a, b)
   }
+})
+
+test('a replica by division goes by the settings that came with its store', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const [a, b] = await Promise.all([start('a'), start('b')])
+  await ask(a, "alter system set work_mem = '7MB'")
+  await ask(a, 'alter system set max_prepared_transactions = 3')
+  await ask(a, `select alopex_divide('${urlOf(b)}')`)
+  const shown = "select current_setting('work_mem'), current_setting('max_prepared_transactions')"
+  expect(await ask(b, shown)).toEqual([['7MB', '3']])
 })

@@ -364,6 +364,7 @@ export class Helm {
         const secret = Buffer.from(readIdentity(folder)!.secret, 'hex')
         await copyAnew(options.primary, folder, secret, network !== undefined, undefined, signal)
       }
+      if (known === undefined) options.takeCopiedSettings()
       const node = new Node(options, { ...readIdentity(folder)!, ...addedAs(known) }, options.openEngine())
       await node.start(true, true, undefined, waitsOn)
       this.#steering.name = name
