@@ -1,6 +1,7 @@
 /** What `alopex-cli replication` asks of a node: who is in the cluster, and who is to lead it. */
 
 import pg from 'pg'
+import { addressOf } from '../../server/cluster/members/contact.ts'
 import { connectTo, isHere } from '../../server/connect.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { SYNC_SCHEMA } from '../../sql/catalog/descriptors/sync-schema.ts'
@@ -86,10 +87,7 @@ export async function readStatus(client: pg.Client): Promise<Status> {
   return { ...rows[0], term: Number(rows[0].term), nodes: nodes.rows }
 }
 
-export const addressOf = (text: string): { host: string; port: number } => {
-  const at = text.lastIndexOf(':')
-  return { host: text.slice(0, at), port: Number(text.slice(at + 1)) }
-}
+export { addressOf }
 
 export function printStatus({ cluster, term, policy, nodes }: Status): string {
   const table = [
