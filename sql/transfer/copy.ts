@@ -360,8 +360,16 @@ interface Rows {
   readonly rows: MutableRow[]
   lineOf(i: number): number
   rawOf(i: number): string | undefined
+  /** Why the line after them cannot be read. It is thrown once they are in, as one of them may be refused first. */
+  readonly unreadable?: SqlError | undefined
 }
 type RowSource = (chunk: Buffer | undefined) => Iterable<Rows>
+
+/** Throws all but what a line's own data has caused. */
+function faultOfData(error: unknown): SqlError {
+  if (error instanceof SqlError && /^2[23]/.test(error.code)) return error
+  throw error
+}
 
 /** By the numbers of pg_stat_progress_copy: 1 bytes, 2 of how many, 3 rows, 4 rows left out by WHERE. */
 const copyProgress = (node: CopyStmt, relation: Oid, counts: () => Readonly<Record<number, number>>): Progress => ({
@@ -577,15 +585,23 @@ function textRows(
       if (given !== undefined) chunk = rest
       else yield* read(rest)
     }
-    const rows = reader.push(chunk)
-    const first = reader.line - rows.length + 1
+    const first = reader.line + 1
+    const rows: MutableRow[] = []
+    let unreadable: SqlError | undefined
+    try {
+      reader.push(chunk, rows)
+    } catch (error) {
+      unreadable = faultOfData(error)
+    }
     for (let at = 0; at < rows.length; at += BATCH) {
       yield {
         rows: rows.length <= BATCH ? rows : rows.slice(at, at + BATCH),
         lineOf: (i) => first + at + i,
         rawOf: (i) => reader.lineText(at + i),
+        unreadable: at + BATCH < rows.length ? undefined : unreadable,
       }
     }
+    if (unreadable !== undefined) throw unreadable
   }
 }
 
@@ -631,17 +647,23 @@ function csvRows(
       rows = []
       return { rows: made, lineOf: (i) => of[i]!.line, rawOf: (i) => of[i]!.raw }
     }
-    for (const record of reader.push(chunk)) {
-      if (header !== false) {
-        if (header === 'match') matchHeader(record, columns, table)
-        header = false
-        continue
+    let unreadable: SqlError | undefined
+    try {
+      for (const record of reader.push(chunk)) {
+        if (header !== false) {
+          if (header === 'match') matchHeader(record, columns, table)
+          header = false
+          continue
+        }
+        records.push(record)
+        rows.push(convert(record))
+        if (rows.length >= BATCH) yield take()
       }
-      records.push(record)
-      rows.push(convert(record))
-      if (rows.length >= BATCH) yield take()
+    } catch (error) {
+      unreadable = faultOfData(error)
     }
-    if (rows.length > 0) yield take()
+    if (rows.length > 0) yield { ...take(), unreadable }
+    if (unreadable !== undefined) throw unreadable
   }
 }
 
@@ -656,11 +678,17 @@ function binaryRows(session: Backend, table: RelationRow, described: readonly Co
       first += made.length
       return { rows: made, lineOf: (i) => from + i, rawOf: () => undefined }
     }
-    for (const row of reader.push(chunk)) {
-      rows.push(row)
-      if (rows.length >= BATCH) yield take()
+    let unreadable: SqlError | undefined
+    try {
+      for (const row of reader.push(chunk)) {
+        rows.push(row)
+        if (rows.length >= BATCH) yield take()
+      }
+    } catch (error) {
+      unreadable = faultOfData(error)
     }
-    if (rows.length > 0) yield take()
+    if (rows.length > 0) yield { ...take(), unreadable }
+    if (unreadable !== undefined) throw unreadable
   }
 }
 
@@ -706,12 +734,13 @@ class Target {
     })
   }
 
-  async insert({ rows, lineOf, rawOf }: Rows): Promise<void> {
+  async insert({ rows, lineOf, rawOf, unreadable }: Rows): Promise<void> {
     try {
       this.count += await this.#session.waits.drive(this.#load.insert(rows))
     } catch (error) {
-      // Constraints that span rows do not show the line, as PostgreSQL finds them when a batch is written.
+      // PostgreSQL checks constraints that span rows when a batch is written: after it has read on, and without the line's text.
       const code = error instanceof Error && error.name === 'SqlError' ? (error as SqlError).code : ''
+      if (unreadable !== undefined && (code === '23505' || code === '23P01')) throw unreadable
       throw withLine(
         error,
         this.#table.name,

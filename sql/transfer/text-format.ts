@@ -131,9 +131,8 @@ export class CopyTextReader {
     this.#defaultNull = options.null === '\\N'
   }
 
-  /** The rows that are whole with this chunk, which is not kept; undefined: the end of the data. */
-  push(chunk: Buffer | undefined): RowBatch {
-    const rows: RowBatch = []
+  /** The rows that are whole with this chunk, which is not kept; undefined: the end of the data. If it throws, `rows` has those before the bad line. */
+  push(chunk: Buffer | undefined, rows: RowBatch = []): RowBatch {
     if (this.done) return rows
     const last = chunk === undefined
     const bytes = this.#chunks.take(chunk)
