@@ -55,6 +55,10 @@ const IDLE_MS = 1000
 /** While catching up, a source that is silent for so long is asked how far it has come. */
 const HASTE_MS = 5
 
+/** One that logs DDL in a table would be refused once writes are stopped, and with it the DDL that lets them in again. */
+const WITHOUT_EVENT_TRIGGERS = `SELECT set_config('session_replication_role', 'replica', false)
+  WHERE current_setting('is_superuser')::boolean`
+
 const OVERTAKEN =
   'a switch to another target has come between, and this one may lack changes: go on with that switch, or --undo'
 const UNDONE = 'the switch was undone, and the source has taken writes since: drop the target database'
@@ -71,6 +75,7 @@ export interface Route {
 export async function openSource(connections: Connections, from: pg.ClientConfig): Promise<[Source, pg.Client]> {
   const client = await connections.openSource(from)
   const [isAlopex] = await column<boolean>(client, "SELECT to_regproc('pg_catalog.alopex_node_list') IS NOT NULL")
+  if (!isAlopex) await client.query(WITHOUT_EVENT_TRIGGERS)
   const replication = (): Promise<pg.Client> => connections.openSource({ ...from, replication: 'database' })
   return [isAlopex ? new AlopexSource(client) : new PostgresSource(client, replication), client]
 }

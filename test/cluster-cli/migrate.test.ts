@@ -384,6 +384,18 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await expect(run(source, 'odd', 'set role none; delete from t')).rejects.toThrow('has moved')
   })
 
+  test('an event trigger that writes does not keep the source closed', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'logged',
+      `create table t (a int primary key); create table commands (tag text);
+      create function log() returns event_trigger language plpgsql as 'begin insert into public.commands values (tg_tag); end';
+      create event trigger log on ddl_command_start execute function log()`,
+    )
+    expect(await migrate('logged', '--switch').ended).toMatchObject({ code: 0 })
+    expect(await migrate('logged', '--undo').ended).toMatchObject({ code: 0 })
+    await run(source, 'logged', 'insert into t values (1)')
+  })
+
   test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
     const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;
       create function alopex_migration.refuse() returns trigger language plpgsql as 'begin return null; /* has moved to */ end'`
