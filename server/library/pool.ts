@@ -156,10 +156,15 @@ export class Pool extends pg.Pool implements Target {
   /** For the library's own work, which goes on in another session when this one ends. It keeps it for long, so there is one more meanwhile. */
   async connectReplaceable(): Promise<Client> {
     this.options.max++
+    let client: Client | undefined
     try {
-      return Object.assign(await this.#connectApart(), { isReplaceable: true })
+      client = Object.assign(await this.#connectApart(), { isReplaceable: true })
+      // To wait is its work.
+      await client.query('SET idle_session_timeout = 0')
+      return client
     } catch (error) {
-      this.options.max--
+      if (client === undefined) this.options.max--
+      else client.release(true)
       throw error
     }
   }
