@@ -228,9 +228,10 @@ export const hasSchema = async (sql: Pick<Runner, 'query'>): Promise<boolean> =>
 /** Or brings the function of an earlier release up to date. */
 export async function makeSchema(sql: Runner): Promise<void> {
   const outdated = `SELECT FROM pg_catalog.pg_proc, alopex_sync.node
-    WHERE oid = 'alopex_sync.note()'::regprocedure AND prosrc <> $1 AND version <= $2`
+    WHERE oid = 'alopex_sync.note()'::regprocedure AND (prosrc <> $1 OR NOT proconfig @> $3) AND version <= $2`
+  const values = [NOTE_SOURCE, SYNC_VERSION, [...TEXT_FORMS].map((setting) => setting.join('='))]
   if (!(await hasSchema(sql))) await sql.execute(syncSchema())
-  else if ((await sql.query(outdated, [NOTE_SOURCE, SYNC_VERSION])).length > 0) await sql.execute(noteFunction())
+  else if ((await sql.query(outdated, values)).length > 0) await sql.execute(noteFunction())
 }
 
 /** Of an empty file in the folder: no copy can have the same inode and time of change. */

@@ -32,6 +32,7 @@ export const TEXT_FORMS: ReadonlyMap<string, string> = new Map([
   ['lc_monetary', 'C'],
   ['array_nulls', 'on'],
   ['xmloption', 'content'],
+  ['quote_all_identifiers', 'off'],
 ])
 
 /** SQL for a value as its type prints it, past any cast to text. */
