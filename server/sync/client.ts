@@ -216,10 +216,15 @@ export class Client {
   }
 
   conflicts(): Promise<Result<Conflict[]>> {
-    return this.#call(({ database }) =>
-      database.query<Conflict>(`SELECT id, table_name AS "table", key::json, column_name AS "column", kept, kept_by AS "keptBy",
-        kept_at AS "keptAt", lost, lost_by AS "lostBy", lost_at AS "lostAt" FROM alopex_sync.conflicts c ORDER BY 2, c.key, 4, 1`),
-    )
+    return this.#call(async ({ database }) => {
+      // JSON writes times alike in every DateStyle.
+      const conflicts = await database.query<Omit<Conflict, 'keptAt' | 'lostAt'> & Record<'keptAt' | 'lostAt', string>>(
+        `SELECT id, table_name AS "table", key::json, column_name AS "column", kept, kept_by AS "keptBy",
+           pg_catalog.to_json(kept_at) AS "keptAt", lost, lost_by AS "lostBy", pg_catalog.to_json(lost_at) AS "lostAt"
+         FROM alopex_sync.conflicts c ORDER BY 2, c.key, 4, 1`,
+      )
+      return conflicts.map((each) => ({ ...each, keptAt: new Date(each.keptAt), lostAt: new Date(each.lostAt) }))
+    })
   }
 
   /** Ends a conflict, on every peer, with the value that was kept or the one that lost. */

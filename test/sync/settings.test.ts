@@ -44,3 +44,14 @@ test('the function of an earlier release gets the settings that it lacks', async
   const [note] = await node.sql("SELECT proconfig FROM pg_proc WHERE oid = 'alopex_sync.note()'::regprocedure")
   expect(note!.proconfig).toContain('quote_all_identifiers=off')
 })
+
+test('a conflict has its times in every DateStyle', async () => {
+  const [a, b] = [await startWith('DateStyle = German', 'a'), await startNode('b')]
+  await ok(a.connect(b.peer))
+  await ok(a.put('k', 'a'))
+  await ok(b.put('k', 'b'))
+  await inSync(a)
+  const [{ keptAt, lostAt } = {}] = await ok(b.conflicts())
+  expect(keptAt).toBeInstanceOf(Date)
+  expect(await ok(a.conflicts())).toMatchObject([{ keptAt, lostAt }])
+})
