@@ -26,7 +26,12 @@ const PAGE = 1000
 /** One that cannot go on gives up its place, and comes to the end of the queue. */
 const IMPATIENT = { lock_timeout: '1s', statement_timeout: '60s' }
 /** The server runs them as a superuser, whatever role the database gives its sessions, so without the triggers that others may have made. */
-const OF_WORKER = { ...IMPATIENT, role: 'none', session_replication_role: 'replica' }
+const OF_WORKER = {
+  ...IMPATIENT,
+  role: 'none',
+  session_replication_role: 'replica',
+  default_transaction_read_only: 'off',
+}
 /** A session is idle while a target answers. */
 const OF_RUN = { idle_session_timeout: '0' }
 const LOOK_AGAIN_MS = 50

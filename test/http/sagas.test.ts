@@ -454,3 +454,15 @@ test.each(['\0', '\\\0'])("a target's refusal is noted up to a NUL, which no tex
   const { json } = await saga([step(`http://127.0.0.1:${(server.address() as AddressInfo).port}`)])
   expect(json).toMatchObject({ state: 'compensated', steps: [{ error: 'the target answered 400: before' }] })
 })
+
+test('one is taken up where sessions only read by default', async () => {
+  const guarded = { database: 'guarded' }
+  await sql(first, 'create database guarded')
+  await sql(first, 'alter database guarded set default_transaction_read_only = on')
+  const writing = { ...guarded, options: '-c default_transaction_read_only=off' }
+  await sql(first, "select alopex_enable('sagas')", writing)
+  await sql(first, `select alopex.saga_start('${JSON.stringify([step(urlOf(second))])}')`, writing)
+  await expect
+    .poll(() => sql(first, 'select state from alopex.sagas', guarded), { timeout: 20_000 })
+    .toEqual([['committed']])
+})
