@@ -18,7 +18,7 @@ import { type Archive, BackupError } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
-import { clusterOf, takeFrom } from './take.ts'
+import { clusterOf, SETTINGS, takeFrom } from './take.ts'
 import { Timekeeper, type Timing } from './timing.ts'
 
 /** That nothing was committed is written down so often. */
@@ -119,7 +119,7 @@ async function followAlone(archive: Archive, client: pg.Client, say: (line: stri
 }
 
 async function follow(archive: Archive, client: pg.Client, say: (line: string) => void): Promise<never> {
-  await client.query('set statement_timeout = 0; set idle_session_timeout = 0')
+  await client.query(SETTINGS)
   const name = await copyName(archive.folder)
   const timekeeper = new Timekeeper()
   const next: Next = async (after) => {

@@ -30,6 +30,10 @@ interface Offered {
   readonly up_to: number
 }
 
+/** No time limit, however long the checkpoint is read. The store's moments come as float8, and need all their digits. */
+export const SETTINGS = `set statement_timeout = 0; set idle_session_timeout = 0; set client_encoding = 'UTF8';
+  set extra_float_digits = 3; set bytea_output = hex`
+
 const PIECE_BYTES = 4 << 20
 /** Written once, under a new name each time. */
 const isDataFile = (name: string): boolean => name.endsWith('.sst')
@@ -54,8 +58,7 @@ export async function takeBackup(
 
 /** Through a session that is there already. */
 export async function takeFrom(archive: Archive, client: pg.Client, progress: Progress = QUIET): Promise<Taken> {
-  // Not while the checkpoint is read, however long that lasts.
-  await client.query("set statement_timeout = 0; set idle_session_timeout = 0; set client_encoding = 'UTF8'")
+  await client.query(SETTINGS)
   const version = await client.query<{ version: string }>('select version()')
   const cluster = await clusterOf(client)
   const taken = new Date().toISOString()
