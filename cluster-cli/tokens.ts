@@ -48,6 +48,8 @@ export function addTokens(
 }
 
 async function create(client: pg.Client, { role, name, expires }: Wanted): Promise<string> {
+  // The driver reads no other.
+  await client.query('set datestyle = iso')
   const { rows } = await client.query<{ now: Date; expiry: Date | null }>(
     'select now(), now() + $1::interval as expiry',
     [expires],

@@ -27,3 +27,8 @@ test('a backup notes its moment with all digits', async () => {
   expect(upTo).toBeGreaterThanOrEqual(before)
   expect(upTo).toBeLessThanOrEqual(await moment())
 })
+
+test('a token is made', async () => {
+  const made = await cli(server, 'token', 'create', '-d', 'postgres', '--role', 'alopex', '--expires', '1 day')
+  expect(made).toMatchObject({ code: 0, err: '' })
+})
