@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs'
 import pg from 'pg'
 import { ConfigError } from './config/config.ts'
+import { guarded } from './driver-guard.ts'
 import { lacksTls, tlsOf } from './foreign-link.ts'
 
 /** By sslmode: whether its tries have TLS. */
@@ -80,6 +81,6 @@ async function connected(config: pg.ClientConfig): Promise<pg.Client> {
   // A machine that has lost its power closes no connection: an answer would be awaited for ever.
   const client = new pg.Client({ keepAlive: true, keepAliveInitialDelayMillis: 10_000, ...config })
   client.on('error', () => {})
-  await client.connect()
+  await guarded(client).connect()
   return client
 }

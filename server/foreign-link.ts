@@ -7,6 +7,7 @@ import type pg from 'pg'
 import { type Connect, type Link, REMOTE_COMMAND, type Reply } from '../sql/foreign/remote.ts'
 import { SqlError, sqlError } from '../sql/types/error.ts'
 import { hasRoomFor } from '../sql/types/heap.ts'
+import { guarded } from './driver-guard.ts'
 import { cancelRequest } from './pgwire/startup-packet.ts'
 
 type Options = ReadonlyMap<string, string>
@@ -72,7 +73,7 @@ class DriverLink implements Link {
       application_name: options.get('application_name') ?? 'postgres_fdw',
       types: { getTypeParser: () => String },
     })
-    this.#client = client
+    this.#client = guarded(client)
     // Queries hear of it themselves; an idle link is made anew when it is next needed.
     client.on('error', () => client === this.#client && this.close())
     client.connection.on('commandComplete', ({ text }: { text: string }) => {

@@ -19,6 +19,7 @@ import { decodeFrame, encodeFrame } from '../../../replication/transport/frames.
 import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
 import { syncPath } from '../../../storage/engine/sync-path.ts'
 import { ConfigError } from '../../config/config.ts'
+import { guarded } from '../../driver-guard.ts'
 import { inMaintenanceDatabase } from '../../maintenance-database.ts'
 import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
 import { cancelRequest } from '../../pgwire/startup-packet.ts'
@@ -261,7 +262,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
       connectionOf(client).stream.destroy(new Error('its certificate allows no channel binding'))
   })
   try {
-    await client.connect()
+    await guarded(client).connect()
     if (bindsChannel && !isBound) throw new Error('it let this node in without a proof')
   } catch (error) {
     await client.end().catch(() => {})

@@ -12,6 +12,7 @@ import { SUBSCRIPTIONS } from '../../../sql/catalog/descriptors/subscription-sch
 import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
 import type { Database } from '../../../sql/session/session.ts'
 import { connectTo } from '../../connect.ts'
+import { guarded } from '../../driver-guard.ts'
 import { clientConfig, lacksTls } from '../../foreign-link.ts'
 import { Client } from '../../library/client.ts'
 import { Config } from '../../library/config.ts'
@@ -283,7 +284,7 @@ class Subscriber {
     const client = this.#kept(new pg.Client({ ...config, ...(isReplication && { replication: 'database' }) }))
     client.on('error', () => {}) // its query throws it too
     try {
-      await client.connect()
+      await guarded(client).connect()
     } catch (error) {
       if (!lacksTls(error, sslMode)) throw error
       return await this.#call(connection, isReplication, 'disable')
