@@ -48,18 +48,25 @@ export function warmGrammar(): void {
 
 /** Splits and parses a query string; an empty list for an empty string. A promise only after an instance was lost. */
 export function parse(sql: string): ParsedStatement[] | Promise<ParsedStatement[]> {
-  if (current === undefined) return replace().then(() => parse(sql))
+  if (current === undefined) return afterReplacing(() => parse(sql))
   let tree: string | Failure
   try {
     tree = readTree(current, sql)
   } catch {
-    return replace().then(() => {
+    return afterReplacing(() => {
       throw tooDeep()
     })
   }
   if (typeof tree !== 'string') return parseOwn(tree, sql)
   if (current.HEAPU8.length > MEMORY_MAX_BYTES) void replace()
   return split(sql, JSON.parse(tree) as Tree)
+}
+
+/** A caller that cannot wait drops the promise and fails by itself. Rejected and unheard, it would end a program that has the library. */
+function afterReplacing(answer: () => ReturnType<typeof parse>): Promise<ParsedStatement[]> {
+  const answered = replace().then(answer)
+  answered.catch(() => {})
+  return answered
 }
 
 /** The tree of a short text that is one statement. Undefined: it is not, or only `parse` can tell. */
