@@ -48,7 +48,8 @@ export class ParserThread {
     clearTimeout(this.#idle)
     this.#waiting++
     const parsed = this.#last.then(() => this.#parse(sql))
-    this.#last = parsed
+    // A thread that has failed may have half a text.
+    this.#last = parsed.catch(() => this.#end())
     try {
       return await parsed
     } finally {
@@ -57,12 +58,12 @@ export class ParserThread {
   }
 
   async #parse(sql: string): Promise<Parsed> {
-    this.#worker ??= new Worker(new URL('./thread.js', import.meta.url), { execArgv: [], workerData: this.#data })
-    const worker = this.#worker
+    const worker = (this.#worker ??= this.#start())
     let sent = 0
     for (; sql.length - sent > PART; sent += PART) {
       worker.postMessage({ part: sql.slice(sent, sent + PART) })
       await new Promise((resolve) => setImmediate(resolve))
+      if (this.#worker !== worker) return { kind: 'lost' }
     }
     const { failure, json } = await ask(worker, sql.slice(sent))
     if (failure !== undefined) return { kind: 'failed', failure }
@@ -82,6 +83,12 @@ export class ParserThread {
       const list = at(tree, piece.at)
       for (const element of JSON.parse(piece.json!) as unknown[]) (list as unknown[]).push(element)
     }
+  }
+
+  #start(): Worker {
+    const worker = new Worker(new URL('./thread.js', import.meta.url), { execArgv: [], workerData: this.#data })
+    // The text that it had is lost, and the next gets another thread.
+    return worker.on('error', () => this.#worker === worker && this.#end())
   }
 
   #end(): void {
