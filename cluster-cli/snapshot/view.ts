@@ -4,6 +4,7 @@ import { createReadStream, existsSync, readdirSync, statSync } from 'node:fs'
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { basename, extname, join } from 'node:path'
+import { pipeline } from 'node:stream'
 import { fileURLToPath } from 'node:url'
 import { BackupError } from '../backup/archive.ts'
 
@@ -46,7 +47,7 @@ export async function viewSnapshot(file: string, port: number, page = PAGE): Pro
 
 function sendFile(path: string, response: ServerResponse): void {
   response.setHeader('Content-Type', TYPES[extname(path)] ?? 'application/octet-stream')
-  createReadStream(path).pipe(response)
+  send(path, response)
 }
 
 /** One range, as viewers ask for; the whole file to anybody else. */
@@ -61,7 +62,7 @@ function sendPart(file: string, request: IncomingMessage, response: ServerRespon
   const [, first = '', last = ''] = /^bytes=(\d*)-(\d*)$/.exec(request.headers.range ?? '') ?? []
   if (first === '' && last === '') {
     response.setHeader('Content-Length', size)
-    createReadStream(file).pipe(response)
+    send(file, response)
     return
   }
   const start = first === '' ? Math.max(0, size - Number(last)) : Number(first)
@@ -71,5 +72,13 @@ function sendPart(file: string, request: IncomingMessage, response: ServerRespon
     return
   }
   response.writeHead(206, { 'Content-Range': `bytes ${start}-${end}/${size}`, 'Content-Length': end - start + 1 })
-  createReadStream(file, { start, end }).pipe(response)
+  send(file, response, { start, end })
+}
+
+/** Where the file cannot be read, the answer breaks off. */
+function send(path: string, response: ServerResponse, range?: { start: number; end: number }): void {
+  pipeline(createReadStream(path, range), response, (error) => {
+    const isTold = error && error.code !== 'ERR_STREAM_PREMATURE_CLOSE'
+    if (isTold) process.stderr.write(`could not send ${path}: ${error.message}\n`)
+  })
 }
