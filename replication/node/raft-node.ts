@@ -90,10 +90,7 @@ export class RaftNode {
     if (this.#raft !== undefined) throw new Error('it has been started')
     const { nodeId: id, peers, joins } = this.#config
     const saved = await this.#storage.load()
-    await this.#transport.open(id, (message) => {
-      this.#raft?.step(message as Message)
-      this.#schedule()
-    })
+    await this.#transport.open(id, (message) => this.#receive(message as Message))
     this.#failure = undefined
     this.#saving = Promise.resolve()
     this.#agreed.isOver = false
@@ -186,6 +183,16 @@ export class RaftNode {
 
   // ── The host's duties, in the order that raft.ts names ─────────────────────────────────────────────────────────
 
+  #receive(message: Message): void {
+    try {
+      this.#raft?.step(message)
+    } catch (error) {
+      // Such as after a start without the log that it had.
+      this.#fail(error as Error)
+    }
+    this.#schedule()
+  }
+
   #schedule(): void {
     if (this.#isScheduled) return
     this.#isScheduled = true
@@ -212,7 +219,7 @@ export class RaftNode {
       if (ready.saveMark !== undefined) raft.saved(ready.saveMark)
       this.#schedule()
     })
-    this.#saving.catch((error: Error) => this.#end(error))
+    this.#saving.catch((error: Error) => this.#fail(error))
     if (ready.committed.length > 0) this.#apply(raft, ready.committed)
   }
 
@@ -242,7 +249,13 @@ export class RaftNode {
     this.#proposed.clear()
   }
 
-  /** What cannot be saved ends it: nobody may count on it any more. */
+  /** What cannot be saved, or does not fit its log, ends it: nobody may count on it any more. A follower has no caller to tell. */
+  #fail(error: Error): void {
+    if (this.#raft !== undefined)
+      process.emitWarning(`node ${this.#config.nodeId} takes no part in its group any more: ${error.message}`)
+    this.#end(error)
+  }
+
   #end(error: Error): void {
     this.#failure ??= error
     clearInterval(this.#ticking)

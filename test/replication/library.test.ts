@@ -469,6 +469,27 @@ test('a lone node that is started while it stops waits for its last save', async
   expect(`${(await load.mock.results[1]!.value).entries.at(-1)?.data}`).toBe('a')
 })
 
+test('a node that comes back without its log ends, and the others go on', async () => {
+  const warned = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const transport = new MemoryTransport()
+  const make = (nodeId: number) => new RaftNode({ nodeId, peers: [1, 2, 3].filter((id) => id !== nodeId), transport })
+  const nodes = [1, 2, 3].map(make)
+  onTestFinished(async () => {
+    warned.mockRestore()
+    await Promise.all(nodes.map((node) => node.stop()))
+  })
+  await Promise.all(nodes.map((node) => node.start()))
+  const leader = await until(() => nodes.find((node) => node.isLeader()))
+  const index = await leader.propose('a')
+  const at = nodes.findIndex((node) => node !== leader)
+  await until(() => nodes[at]!.log.lastIndex === index || undefined)
+  await nodes[at]!.stop()
+  await (nodes[at] = make(at + 1)).start()
+  expect((await until(() => warned.mock.calls[0]))[0]).toMatch(/has the log been lost/)
+  await expect(nodes[at].propose('b')).rejects.toThrow('has the log been lost')
+  expect(await leader.propose('b')).toBeGreaterThan(index)
+})
+
 test('a file loses its torn end, and nothing else', async () => {
   const path = join(newFolder(), 'log')
   const storage = new FileStorage(path)
