@@ -40,6 +40,8 @@ export class Courier {
     this.#roster = roster
     const wanted = network === undefined || !clusterPort ? 0 : clusterPort + PORT_DISTANCE
     this.#worker = new Worker(new URL('../../bin/courier.js', import.meta.url), {
+      // A program's flags may not suit a thread: with --input-type none starts.
+      execArgv: [],
       workerData: {
         path: folder,
         cluster,
