@@ -455,7 +455,7 @@ function readFile(name: string, mayLack: boolean, attempt: Attempt): Source {
           const said = attempt(() => scalar(content, origin).toString())
           if (said !== undefined) settings.set(setting, { value: said, origin, place: placeOf(line) })
         }
-      } else if (key in TABLES && typeof value === 'object' && value !== null) {
+      } else if (Object.hasOwn(TABLES, key) && typeof value === 'object' && value !== null) {
         for (const [option, said] of readTable(text, name, key, value, placeOf, attempt)) options.set(option, said)
         for (const [setting, said] of settingsOf(key, value as Record<string, unknown>))
           if (!settings.has(setting))
@@ -500,8 +500,8 @@ function readTable(
     const line = lineOf(text, key, table)
     const origin = `${name}:${line}: ${key}`
     attempt(() => {
-      if (known[key] === undefined) throw new ConfigError(`${name}:${line}: unknown key "${key}" in [${table}]`)
-      const wrong = errorOf(known[key], value)
+      if (!Object.hasOwn(known, key)) throw new ConfigError(`${name}:${line}: unknown key "${key}" in [${table}]`)
+      const wrong = errorOf(known[key]!, value)
       if (wrong !== undefined) throw new ConfigError(`${origin} ${wrong}, not ${JSON.stringify(value)}`)
       const policy = key === 'consistency_level' ? POLICY_OF_LEVEL[value as string] : undefined
       if (policy !== undefined) said.set('replication', { value: policy, origin, place: placeOf(line) })

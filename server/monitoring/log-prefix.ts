@@ -15,6 +15,8 @@ export interface PrefixedLine {
 }
 
 export const DEFAULT_PREFIX = '%m [%p] '
+/** Any width is a valid setting, but a line that no string can hold would end the server. */
+const COLUMNS_MAX = 1000
 
 const zoned = (milliseconds: number): string => new Date(milliseconds).toISOString().replace('T', ' ')
 const toSeconds = (milliseconds: number): string => zoned(milliseconds).replace(/\.\d+Z/, ' UTC')
@@ -61,7 +63,7 @@ export function linePrefix(format: string): (line: PrefixedLine) => string {
     let prefix = ''
     for (const { text, width, letter } of parts) {
       if (letter === 'q' && line.session === undefined) break
-      const columns = Math.abs(Number(width ?? 0))
+      const columns = Math.min(Math.abs(Number(width ?? 0)), COLUMNS_MAX)
       const value = letter === undefined ? text : String(ESCAPES[letter]?.(line) ?? '')
       prefix += width?.startsWith('-') === true ? value.padEnd(columns) : value.padStart(columns)
     }

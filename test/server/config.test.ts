@@ -165,6 +165,8 @@ auto_rebalance = true
   })
   test.each([
     ['port = 1\nprot = 2\n', ':2: unknown key "prot"'],
+    ['[constructor]\nname = 1\n', ':1: unknown key "constructor"'],
+    ['[raft]\nconstructor = 1\n', ':2: unknown key "constructor" in [raft]'],
     ['[setings]\nx = 1\n', ':1: unknown key "setings"'],
     ['port = [1]\n', ':1: port must be a string, a number or a boolean'],
     ['[settings]\nx = {}\n', ':2: x must be a string, a number or a boolean'],
