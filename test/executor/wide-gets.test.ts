@@ -1,5 +1,6 @@
 /** Rows that are fetched by their keys come in batches of a bounded size, however wide they are. */
 import { expect, test, vi } from 'vitest'
+import type { Backend } from '../../sql/session/backend.ts'
 import { openMemory, runScript } from '../ddl/run.ts'
 
 test('through an index, and by a list of keys', async () => {
@@ -13,7 +14,7 @@ create index on files (place);
 set enable_seqscan = off;
 set enable_sort = off;`,
   )
-  const gets = vi.spyOn(Object.getPrototypeOf(session.transaction.ensure()), 'getMany')
+  const gets = vi.spyOn(Object.getPrototypeOf((session as unknown as Backend).transaction.ensure()), 'getMany')
   for (const rows of ['order by place', 'where id = any (array(select generate_series(1, 700)))']) {
     gets.mockClear()
     const answer = await runScript(
