@@ -576,7 +576,8 @@ export class Raft {
     const result = countVotes(this.members, (node) => this.#votes.get(node))
     if (result === 'won') {
       if (isTrial) this.#stand('election')
-      else this.#lead()
+      // Not by the others' votes alone: after a crash it could win this term again, and put other entries in the same places.
+      else if (this.#votes.has(this.id)) this.#lead()
     } else if (result === 'lost') this.#follow(this.term, undefined)
     if (commit !== undefined) this.#learnCommit(commit)
   }
