@@ -1,4 +1,5 @@
 /** Reads that wait at a member of a group: first for the leader to say how far the log is agreed, then until that is applied here. */
+import { randomInt } from 'node:crypto'
 import type { NodeId } from '../../storage/keys/brand.ts'
 import type { Raft, Ready } from '../raft/raft.ts'
 import { notLeader } from './commits.ts'
@@ -17,7 +18,8 @@ interface Waiting {
 export class Reads {
   readonly #raft: Raft
   readonly #waiting = new Map<number, Waiting>()
-  #lastId = 0
+  /** Not from 0: an answer to what this member asked before a restart may still come, with an index that is too old. */
+  #lastId = randomInt(2 ** 29)
 
   constructor(raft: Raft) {
     this.#raft = raft

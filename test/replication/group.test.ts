@@ -451,3 +451,30 @@ test('a commit that may still arrive is not said to be aborted', async () => {
     expect([kv.isCommitted(mark), kv.isCommitted({ ...mark, key: rowKey('b') })]).toEqual([true, false])
   }
 })
+
+test('a late answer to a member that has started again since serves none of its reads', async () => {
+  await three()
+  nodes[0]!.group.campaign()
+  const first = await leader()
+  const follower = nodes.find((node) => node !== first)!
+  await put(await kvOf(first), 'a', 'one')
+  await shows(follower, 'a', 'one')
+  let late: GroupMessage | undefined
+  isSent = (message) => {
+    if (message.kind === 'read-answer') late ??= message
+    return message.to !== follower.id
+  }
+  follower.group.readBarrier().catch(() => {})
+  await until(() => late)
+  await put(await kvOf(first), 'a', 'two')
+  follower.group.close()
+  start(follower)
+  const seen = follower.group.readBarrier().then(async () => read(await kvOf(follower), 'a'))
+  // The leader is known before the answer comes.
+  isSent = ({ kind, to }) => to !== follower.id || kind === 'heartbeat'
+  await until(() => follower.group.leader)
+  follower.group.receive(late!)
+  await new Promise((resolve) => setTimeout(resolve, 50))
+  isSent = () => true
+  expect(await seen).toBe('two')
+})
