@@ -28,7 +28,7 @@ export interface RaftConfig {
   readonly heartbeatInterval?: number
   /** Default: all nodes are in this process. */
   readonly transport?: Transport
-  /** Called on every node, in the order of the log; after a restart again from the first command on. */
+  /** Called on every node, in the order of the log; after a restart again from the first command on. What it throws ends the node. */
   readonly apply?: (command: Uint8Array, index: number) => void
 }
 
@@ -68,6 +68,8 @@ export class RaftNode {
   #turn: Promise<unknown> = Promise.resolve()
   #ticking: NodeJS.Timeout | undefined
   #isScheduled = false
+  /** The transport's place for this number may be another node's. */
+  #isOpen = false
   #failure: Error | undefined
 
   /** Throws RangeError for times that cannot work. */
@@ -89,8 +91,11 @@ export class RaftNode {
   async #start(): Promise<void> {
     if (this.#raft !== undefined) throw new Error('it has been started')
     const { nodeId: id, peers, joins } = this.#config
+    // It may have ended by a failure.
+    await this.#close()
     const saved = await this.#storage.load()
     await this.#transport.open(id, (message) => this.#receive(message as Message))
+    this.#isOpen = true
     this.#failure = undefined
     this.#saving = Promise.resolve()
     this.#agreed.isOver = false
@@ -126,9 +131,14 @@ export class RaftNode {
     return this.#inTurn(async () => {
       // A start may have been under way.
       this.#end(stopped)
-      await this.#transport.close(this.#config.nodeId)
-      await Promise.allSettled([this.#saving])
+      await this.#close()
     })
+  }
+
+  async #close(): Promise<void> {
+    if (this.#isOpen) await this.#transport.close(this.#config.nodeId)
+    this.#isOpen = false
+    await Promise.allSettled([this.#saving])
   }
 
   #inTurn(work: () => Promise<void>): Promise<void> {
@@ -198,8 +208,20 @@ export class RaftNode {
     this.#isScheduled = true
     setImmediate(() => {
       this.#isScheduled = false
-      while (this.#raft?.isReady) this.#carryOut(this.#raft, this.#raft.ready())
+      this.#orEnd(() => {
+        while (this.#raft?.isReady) this.#carryOut(this.#raft, this.#raft.ready())
+      })
     })
+  }
+
+  /** A process may outlive an uncaught error. The node must not go on then, without the commands that it was applying. */
+  #orEnd(work: () => void): void {
+    try {
+      work()
+    } catch (error) {
+      this.#end(error as Error)
+      throw error
+    }
   }
 
   #carryOut(raft: Raft, ready: Ready): void {
@@ -229,6 +251,8 @@ export class RaftNode {
 
   #apply(raft: Raft, entries: readonly Entry[]): void {
     for (const { index, term, data, change } of entries) {
+      // `apply` may have stopped it.
+      if (this.#raft === undefined) return
       if (change !== undefined) applyChange(raft, data)
       // A new leader's first entry is empty, and nobody's command.
       else if (data.length > 0) {

@@ -67,3 +67,53 @@ test('a node whose disk has not got its term does not lead in it twice', async (
   await until(() => third.log.lastIndex > 0)
   expect(commandsOf(third)).toEqual(['kept'])
 })
+
+test('a node that stops takes nothing from another with its number', async () => {
+  const transport = new MemoryTransport()
+  const [old, heir, double] = [1, 2, 3].map(() => made({ nodeId: 2, transport }))
+  await old!.start()
+  await old!.stop()
+  await heir!.start()
+  await expect(double!.start()).rejects.toThrow('is there already')
+  await Promise.all([old!.stop(), double!.stop()])
+  await expect(transport.open(2, () => {})).rejects.toThrow('is there already')
+})
+
+test('a node starts again after a save has failed', async () => {
+  const storage = new MemoryStorage()
+  const node = made({ nodeId: 1, peers: [], transport: new MemoryTransport(), electionTimeout: QUICK }, storage)
+  await node.start()
+  await propose(node, 'a')
+  vi.spyOn(storage, 'save').mockRejectedValueOnce(new Error('no room'))
+  await expect(node.propose('b')).rejects.toThrow('no room')
+  await node.start()
+  await propose(node, 'c')
+  expect(commandsOf(node)).toEqual(['a', 'c'])
+})
+
+test('a node applies nothing behind a command at which it was stopped', async () => {
+  const applied: string[] = []
+  const apply = (command: Uint8Array): void => {
+    applied.push(`${command}`)
+    void node.stop()
+  }
+  const node = made({ nodeId: 1, peers: [], transport: new MemoryTransport(), electionTimeout: QUICK, apply })
+  await node.start()
+  await until(() => node.isLeader())
+  await Promise.allSettled([node.propose('a'), node.propose('b')])
+  expect(applied).toEqual(['a'])
+})
+
+test('a node whose `apply` throws does not go on without that command', async () => {
+  const apply = (): void => {
+    throw new Error('not understood')
+  }
+  const node = made({ nodeId: 1, peers: [], transport: new MemoryTransport(), electionTimeout: QUICK, apply })
+  await node.start()
+  await until(() => node.isLeader())
+  const uncaught = vi.fn()
+  process.setUncaughtExceptionCaptureCallback(uncaught)
+  onTestFinished(() => process.setUncaughtExceptionCaptureCallback(null))
+  await expect(node.propose('a')).rejects.toThrow('not understood')
+  expect([node.isLeader(), uncaught.mock.calls.length]).toEqual([false, 1])
+})
