@@ -117,3 +117,16 @@ test('a node whose `apply` throws does not go on without that command', async ()
   await expect(node.propose('a')).rejects.toThrow('not understood')
   expect([node.isLeader(), uncaught.mock.calls.length]).toEqual([false, 1])
 })
+
+test('a file is read in pieces, wherever its records end', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-raft-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  const storage = new FileStorage(join(folder, 'log'))
+  const commands = [700_000, 700_000, 1, 2_500_000, 1].map((bytes, place) => Buffer.alloc(bytes, `${place}abcdef`))
+  for (const [place, data] of commands.entries())
+    await storage.save({ term: 1, votedFor: undefined, commit: 0 }, [
+      { index: place + 1, term: 1, data, change: undefined },
+    ])
+  const { entries } = (await storage.load())!
+  expect(commands.map((command, place) => command.equals(entries[place]!.data))).toEqual(commands.map(() => true))
+})
