@@ -3,8 +3,16 @@ import { createHash } from 'node:crypto'
 
 export const PLACES: number = 2 ** 53
 
+let hasWarned = false
+/** To hash a number's digits instead would move what programs have stored. */
+function warnOfOnePlace(): void {
+  if (!hasWarned) process.emitWarning("keys and nodes' names that are no strings all hash to one place: use String(key)")
+  hasWarned = true
+}
+
 /** Two halves of 32 bits are mixed with each other (Bryc's cyrb53). */
 export function hashOf(text: string, seed = 0): number {
+  if (typeof text !== 'string') warnOfOnePlace()
   let [high, low] = [0xdeadbeef ^ seed, 0x41c6ce57 ^ seed]
   for (let at = 0; at < text.length; at++) {
     const unit = text.charCodeAt(at)

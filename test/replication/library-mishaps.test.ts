@@ -130,3 +130,11 @@ test('a file is read in pieces, wherever its records end', async () => {
   const { entries } = (await storage.load())!
   expect(commands.map((command, place) => command.equals(entries[place]!.data))).toEqual(commands.map(() => true))
 })
+
+test('keys that are no strings keep their one place, with one warning', () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const [one, other] = [42, 43].map((key) => new HashPartitioner().shardOf(key as unknown as string))
+  expect(one).toBe(other)
+  expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('String(key)'))
+  warn.mockRestore()
+})
