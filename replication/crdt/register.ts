@@ -1,4 +1,6 @@
 /** One value that the last writer sets ("last writer wins"). Of two that write at the same time, the node with the higher name does. */
+import { randomUUID } from 'node:crypto'
+
 export interface Written<T> {
   readonly value: T
   readonly timestamp: number
@@ -9,14 +11,14 @@ export class LWWRegister<T> {
   readonly #node: string
   #written: Written<T> | undefined
 
-  /** `written`: what `toJSON` gave. */
-  constructor(node: string | number = '', written?: Written<T>) {
+  /** `written`: what `toJSON` gave. Two nodes with one name would each keep their own value of the same time. */
+  constructor(node: string | number = randomUUID(), written?: Written<T>) {
     this.#node = String(node)
     this.#written = written
   }
 
-  /** False: something newer is there, and stays. A node's own timestamps have to grow. */
-  set(value: T, timestamp: number): boolean {
+  /** False: something newer is there, and stays. A node's own timestamps have to grow; without one it is now, or later than what is there. */
+  set(value: T, timestamp: number = Math.max(Date.now(), (this.#written?.timestamp ?? 0) + 1)): boolean {
     if (Number.isNaN(timestamp)) throw new RangeError('a timestamp is a number')
     return this.#take({ value, timestamp, node: this.#node })
   }

@@ -6,7 +6,8 @@ export const PLACES: number = 2 ** 53
 let hasWarned = false
 /** To hash a number's digits instead would move what programs have stored. */
 function warnOfOnePlace(): void {
-  if (!hasWarned) process.emitWarning("keys and nodes' names that are no strings all hash to one place: use String(key)")
+  if (!hasWarned)
+    process.emitWarning("keys and nodes' names that are no strings all hash to one place: use String(key)")
   hasWarned = true
 }
 

@@ -7,13 +7,11 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   FileStorage,
   HashPartitioner,
-  HashRing,
   LWWRegister,
   MemoryStorage,
   MemoryTransport,
   type RaftConfig,
   RaftNode,
-  Rendezvous,
 } from '../../replication/replication.ts'
 
 const QUICK = { min: 30, max: 60 }
@@ -137,4 +135,19 @@ test('keys that are no strings keep their one place, with one warning', () => {
   expect(one).toBe(other)
   expect(warn).toHaveBeenCalledExactlyOnceWith(expect.stringContaining('String(key)'))
   warn.mockRestore()
+})
+
+test('registers without names agree on what was set at the same time', () => {
+  const [one, two] = [new LWWRegister<string>(), new LWWRegister<string>()]
+  one.set('a', 1)
+  two.set('b', 1)
+  one.merge(two)
+  two.merge(one)
+  expect(one.value()).toBe(two.value())
+})
+
+test('what a register is set to without a time can be replaced', () => {
+  const register = new LWWRegister<string>('a')
+  expect([register.set('first'), register.set('second'), register.set('old', 1)]).toEqual([true, true, false])
+  expect(register.value()).toBe('second')
 })
