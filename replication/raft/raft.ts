@@ -445,11 +445,13 @@ export class Raft {
     const term = isTrial ? this.term + 1 : this.term
     const { last } = this.log
     const commit = this.log.at(this.log.committed)
+    // Votes for entries that a crash takes could still arrive, and elect it without them.
+    const requests = !isTrial && this.log.hasUnsaved ? this.#afterSave : this.#messages
     for (const node of everyone({ ...this.members, learners: new Set() })) {
       // Its own vote counts when it is on disk.
       if (node === this.id) this.#answerVote(node, term, isTrial, true)
       else
-        this.#messages.push({
+        requests.push({
           kind: 'vote',
           from: this.id,
           to: node,

@@ -247,3 +247,41 @@ test('a successor that has yet to apply a change of members is asked again', () 
   settle()
   expect(successor.raft.role).toBe('leader')
 })
+
+test('votes that were given for entries which a crash has taken elect nobody', () => {
+  const voters: Members = { ...NO_MEMBERS, voters: new Set(NODES.slice(0, 3)) }
+  const options = { random: () => 0, preVote: true, checkQuorum: false, sendsTogether: false }
+  const members = [...voters.voters].map((id) => new Member(id, voters, options))
+  const [leader, voter, slow] = members as [Member, Member, Member]
+  const send = (message: Message): void => members.find(({ id }) => id === message.to)!.raft.step(message)
+  const settle = (saving: readonly Member[], answer = send): void => {
+    for (let round = 0; round < 10; round++)
+      for (const member of members) {
+        const ready = member.raft.ready()
+        member.saving.push(ready)
+        for (const message of ready.messages) send(message)
+        while (saving.includes(member) && member.saving.length > 0) member.save(answer)
+      }
+  }
+  leader.raft.campaign()
+  settle(members)
+  leader.raft.propose(Buffer.from('agreed'))
+  settle([leader, voter])
+  const agreed = leader.raft.log.at(leader.raft.log.committed)
+  // Trial votes arrive twice, and the others late.
+  const late: Message[] = []
+  slow.raft.campaign()
+  settle([leader, voter], (message) => {
+    if (message.kind === 'vote-answer' && message.isTrial) send(message)
+    late.push(message)
+  })
+  slow.start()
+  slow.raft.campaign()
+  for (const message of late) {
+    send(message)
+    slow.saving.push(slow.raft.ready())
+    slow.save(send)
+  }
+  expect(slow.raft.log.has(agreed)).toBe(false)
+  expect(slow.raft.role).not.toBe('leader')
+})
