@@ -210,3 +210,25 @@ test('bodies and rules that do not name all they use', async () => {
   expect(text).not.toContain('ERROR')
   expect(text).toContain('count\n3')
 })
+
+// Of t (n): 66 and 97. letter(n) is chr(n), in a domain with "en-x-icu". Unique indexes: on letter(n), and on lower(letter(n)) with
+// a condition. The view `sought` asks for letter(n) = 'B', `sorted` for the first by letter(n).
+test("indexes and views that have a function's result without its domain's collation", async () => {
+  const text = await answers(
+    'result-collation',
+    `
+set enable_seqscan = off;
+insert into t values (66) on conflict (letter(n)) do nothing;
+insert into t values (98) on conflict (lower(letter(n))) where letter(n) <> '' do nothing;
+select n as first from t order by letter(n) limit 1;
+select n as less from t where letter(n) < 'B';
+explain select from t where letter(n) = 'B';
+explain table sought;
+explain table sorted;
+`,
+  )
+  expect(text).not.toMatch(/ERROR|INSERT 0 1|Sort/)
+  expect(text).toContain('first\n97\n')
+  expect(text).toContain('less\n97\n')
+  expect(text.match(/Index Cond/g)).toHaveLength(2)
+})

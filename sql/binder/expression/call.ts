@@ -4,22 +4,14 @@
  */
 import type { FuncCall, Node, SortBy, WindowDef } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { resultCollation } from '../../catalog/types/collations.ts'
 import { C_COLLATION, collationPart } from '../../plan/collation.ts'
 import type { Expression, SortKey, WrittenArgument } from '../../plan/expression.ts'
 import type { FrameBound, Window } from '../../plan/query.ts'
 import { argumentNamedBy, sameExpression, withoutImplicit } from '../../plan/walk.ts'
 import { notSupported } from '../../types/error.ts'
 import { OID, PG_CATALOG } from '../../types/oids.ts'
-import {
-  type BindContext,
-  baseType,
-  domainCollation,
-  elementType,
-  errorAt,
-  mention,
-  placeOf,
-  typeName,
-} from '../context.ts'
+import { type BindContext, baseType, elementType, errorAt, mention, placeOf, typeName } from '../context.ts'
 import { type Scope, within } from '../scope.ts'
 import {
   LATERAL_HINT,
@@ -179,16 +171,10 @@ export function bindCall(b: BindContext, scope: Scope, node: FuncCall, bound?: r
     variadic: node.func_variadic === true || match.candidate.spread,
     setReturning: row.returnsSet,
     ...(written === undefined ? {} : { written }),
-    ...resultCollation(b, resolved),
+    ...resultCollation(b.catalog, resolved),
     type: resolved.type,
     typmod: -1,
   }
-}
-
-/** A domain's counts only where no argument brings one. */
-function resultCollation(b: BindContext, { args, type }: { readonly args: readonly Expression[]; readonly type: Oid }) {
-  const own = domainCollation(b, type)
-  return own.collation !== undefined && args.some((arg) => b.catalog.typeRow(arg.type)?.collation) ? {} : own
 }
 
 /** undefined when all arguments were given in their places. */

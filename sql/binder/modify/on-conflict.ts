@@ -1,11 +1,12 @@
 /** ON CONFLICT: which unique indexes the clause means, and what is done with the row that is in the way. */
 import type { OnConflictClause } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { impliedBy } from '../../catalog/implies.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Arbiters, OnConflict } from '../../plan/query.ts'
-import { nodesOf, replaceVars, sameExpression, some } from '../../plan/walk.ts'
+import { nodesOf, replaceVars, rewrite, sameExpression, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type BindContext, errorAt, mention } from '../context.ts'
 import { coerceToBoolean } from '../expression/coerce.ts'
@@ -87,11 +88,34 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
   const view = scope.relations[0]!
   const given = condition === undefined ? named : [...named, condition]
   const over = view.kind === 'subquery' ? overBase(b, row, view.query, given) : { row, list: given }
-  const list = over.list.map((e) => computed(b, e))
-  const elements = list.slice(0, named.length)
-  const where = list[named.length]
+  const matching = (list: readonly Expression[]) => matchingIndexes(b, over.row, list, collations)
+  let arbiters = matching(over.list)
+  if (arbiters.indexes.length === 0) arbiters = matching(over.list.map(withoutResultCollations))
+  // A text that is only read may come before its index, as in a dump.
+  if (arbiters.indexes.length === 0 && b.mentions === undefined) throw noArbiter(b)
+  return { ...arbiters, named: nodesOf(given).flatMap((e) => (e.kind === 'var' ? [e.column] : [])) }
+}
+
+/** As earlier releases stored it in their indexes. */
+const withoutResultCollations = (e: Expression): Expression =>
+  rewrite(e, (node) => {
+    if (node.kind !== 'call') return node
+    const { collation: _, ...call } = node
+    return call
+  })
+
+/** `given`: one element for each of `collations`, and then the condition, if there is one. */
+function matchingIndexes(
+  b: BindContext,
+  table: RelationRow,
+  given: readonly Expression[],
+  collations: readonly (Oid | undefined)[],
+): Arbiters {
+  const list = given.map((e) => computed(b, e))
+  const elements = list.slice(0, collations.length)
+  const where = list[collations.length]
   const isOpen = where !== undefined && some(where, ({ kind }) => kind === 'param')
-  const found = over.row.indexes.filter((each) => {
+  const found = table.indexes.filter((each) => {
     const index = b.catalog.relation(each)?.index
     if (index === undefined || !index.unique || !index.valid) return false
     const predicate = index.predicate && computed(b, index.predicate)
@@ -115,14 +139,11 @@ function inferIndexes(b: BindContext, scope: Scope, row: RelationRow, node: OnCo
       elements.every((element, i) => keys.some((key, at) => same(key, element) && isCollated(at, i)))
     )
   })
-  // A text that is only read may come before its index, as in a dump.
-  if (found.length === 0 && b.mentions === undefined) throw noArbiter(b)
-  const arbiters = { indexes: found, named: nodesOf(given).flatMap((e) => (e.kind === 'var' ? [e.column] : [])) }
-  if (!isOpen) return arbiters
+  if (!isOpen) return { indexes: found }
   const predicates = found
     .map((each) => b.catalog.relation(each)!.index!.predicate)
     .map((e) => e && byNumbers(computed(b, e)))
-  return { ...arbiters, unproven: { where: byNumbers(where), predicates } }
+  return { indexes: found, unproven: { where: byNumbers(where), predicates } }
 }
 
 const noArbiter = (b: BindContext) =>

@@ -21,6 +21,22 @@ const POSIX = 951
 export const hasByteEquality = (catalog: Catalog, collation: Oid | undefined): boolean =>
   collation === undefined || collation === CONFLICT || (catalog.collation(collation)?.isDeterministic ?? true)
 
+/** Of a function's result: its domain's own collation, which counts only where no argument brings one. */
+export function resultCollation(
+  catalog: Catalog,
+  { args, type }: { readonly args: readonly Expression[]; readonly type: Oid },
+): { readonly collation?: Oid } {
+  const collation = type < FIRST_USER_OID ? undefined : catalog.typeRow(type)?.collation
+  if (!collation || collation === DEFAULT_COLLATION) return {}
+  return args.some((arg) => catalog.typeRow(arg.type)?.collation) ? {} : { collation }
+}
+
+/** A key as queries have it. Earlier releases stored none of `resultCollation`; further inside it could change the values. */
+export function withResultCollation(catalog: Catalog, e: Expression): Expression {
+  if (e.kind === 'relabel') return { ...e, arg: withResultCollation(catalog, e.arg) }
+  return e.kind === 'call' && e.type >= FIRST_USER_OID ? { ...e, ...resultCollation(catalog, e) } : e
+}
+
 /** Whether a named row type, or an array of one, has a field with a nondeterministic collation at any depth. */
 export function hasLooseFields(catalog: Catalog, type: Oid): boolean {
   if (type < FIRST_USER_OID) return false

@@ -15,6 +15,7 @@ import {
   isLooseRow,
   keyHasEquality,
   namedRow,
+  withResultCollation,
 } from '../../catalog/types/collations.ts'
 import { comparison } from '../../plan/calls.ts'
 import { CONFLICT, commonCollation } from '../../plan/collation.ts'
@@ -65,8 +66,12 @@ export function isKeyOf(r: ScanRequest, key: IndexKey | PartitionKey, e: Express
   const bare = stripRelabel(e)
   if (key.expression === undefined)
     return bare.kind === 'var' && bare.level === 0 && bare.relation === r.relation && bare.column === key.column
+  const { shared } = r.level
   const indexed = stripRelabel(rebase(key.expression, r.relation))
-  return sameExpression(indexed, bare) || (bare.kind !== 'var' && sameExpression(r.level.shared.fold(indexed), bare))
+  // Either may be of an earlier release: the condition can come from a view.
+  const isSame = (own: Expression): boolean =>
+    sameExpression(withResultCollation(shared.catalog, own), withResultCollation(shared.catalog, bare))
+  return isSame(indexed) || (bare.kind !== 'var' && isSame(shared.fold(indexed)))
 }
 
 const byEntries = (family: number | undefined): number | undefined => BYTE_FAMILIES.get(family ?? 0) ?? family

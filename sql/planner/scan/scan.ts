@@ -6,12 +6,12 @@
 import { invariant } from '../../../storage/keys/invariant.ts'
 import { covers } from '../../access/entry-rows.ts'
 import { systemColumn } from '../../catalog/builtin/system-columns.ts'
-import type { Catalog, IndexRow, RelationRow } from '../../catalog/catalog.ts'
-import { hasKeyOrder } from '../../catalog/types/collations.ts'
+import type { IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { hasKeyOrder, withResultCollation } from '../../catalog/types/collations.ts'
 import { collationOf } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Relation } from '../../plan/query.ts'
-import { forEachChild } from '../../plan/walk.ts'
+import { forEachChild, sameExpression } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
 import { filterOf, rebase, relationsIn, runsForEachRow } from '../conditions.ts'
 import { COST, DISABLED, type Estimator } from '../estimate.ts'
@@ -104,7 +104,7 @@ export function tablePaths(r: ScanRequest): Path[] {
     .map((index) => r.level.shared.catalog.relation(index)!)
     .find((index) => index.index?.clustered)
   const { catalog } = r.level.shared
-  const order = clustered?.index === undefined ? [] : indexOrder(catalog, clustered.index, r.relation, relation, false)
+  const order = clustered?.index === undefined ? [] : indexOrder(r, clustered.index, relation, false)
   const matching = local.length === r.conditions.length ? kept : total * r.estimator.share(r.conditions, r.relations)
   const node = { kind: 'seq-scan', ...source, filter: filterOf(r.conditions, r.guards, lower) } as const
   const counted = order.map((key) => ({
@@ -206,7 +206,7 @@ function indexPaths(
     given.length <= usedIn.length &&
     r.beside(undefined, usedIn).size === 0
   const entries = isCounted ? [] : given
-  const inOrder = indexOrder(catalog, info, r.relation, relation, false)
+  const inOrder = indexOrder(r, info, relation, false)
   const wanted = entries.flatMap((e) => (e.kind === 'var' && e.column !== ROW_KEY ? e.column : []))
   const isCovered =
     !info.clustered && !unique && used.size > 0 && !r.wanted.has(ROW_KEY) && covers(catalog, index, wanted)
@@ -224,7 +224,7 @@ function indexPaths(
     return Math.max(nulls, total / r.estimator.distinct(expression, r.relations, total))
   }
   const orderOf = (reverse: boolean): Order[] =>
-    indexOrder(catalog, info, r.relation, relation, reverse).map((key, at) =>
+    indexOrder(r, info, relation, reverse).map((key, at) =>
       at < equal.length && equal[at]!.kind !== 'any' && applies('order-after-equality')
         ? { ...key, isFixed: true }
         : { ...key, tied: tiedIn(key) },
@@ -273,12 +273,20 @@ const collated = (arg: Expression, { type, typmod, collation }: IndexRow['keys']
   collation,
 })
 
-function indexOrder(catalog: Catalog, info: IndexRow, at: number, relation: Relation, reverse: boolean): Order[] {
+/** A view of an earlier release asks for a key as that release stored it. */
+function orderedBy(r: ScanRequest, stored: Expression): Expression {
+  const isWanted = r.order?.order.some(({ expression }) => sameExpression(expression, stored)) === true
+  return isWanted ? stored : withResultCollation(r.level.shared.catalog, stored)
+}
+
+function indexOrder(r: ScanRequest, info: IndexRow, relation: Relation, reverse: boolean): Order[] {
+  const { catalog } = r.level.shared
+  const at = r.relation
   const orders = info.keys.map((key): Order => {
     const column = relation.columns[key.column - 1]
     const expression: Expression =
       key.expression !== undefined
-        ? rebase(key.expression, at)
+        ? orderedBy(r, rebase(key.expression, at))
         : {
             kind: 'var',
             level: 0,
