@@ -118,12 +118,15 @@ async function dropOthers(database: Database): Promise<void> {
   }
 }
 
-/** Those that fire in the role replica too would change rows, or refuse what is done here. */
+/** Those that fire in the role replica too would change rows, or refuse what is done here. Temporary tables only go. */
 async function silenceTriggers(database: Database): Promise<void> {
   const statements = await database.query<{ text: string }>(
-    `select 1, format('alter event trigger %I disable', evtname) as text from pg_event_trigger where evtenabled in ('A', 'R')
-     union all select 2, format('alter table %s disable trigger %I', tgrelid::regclass, tgname) from pg_trigger where tgenabled in ('A', 'R')
-     union all select 2, format('alter table %s disable rule %I', ev_class::regclass, rulename) from pg_rewrite where ev_enabled in ('A', 'R')
+    `with lasting as (select oid from pg_class where relpersistence <> 't')
+     select 1, format('alter event trigger %I disable', evtname) as text from pg_event_trigger where evtenabled in ('A', 'R')
+     union all select 2, format('alter table %s disable trigger %I', tgrelid::regclass, tgname) from pg_trigger
+     where tgenabled in ('A', 'R') and tgrelid in (table lasting)
+     union all select 2, format('alter table %s disable rule %I', ev_class::regclass, rulename) from pg_rewrite
+     where ev_enabled in ('A', 'R') and ev_class in (table lasting)
      order by 1`,
   )
   for (const { text } of statements) await database.execute(text)

@@ -1,5 +1,5 @@
 /** What a snapshot file holds, and what must not be in it. Read in Node, where the same code runs as in a browser. */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { crc32, inflateRawSync } from 'node:zlib'
@@ -330,4 +330,22 @@ test("roles' settings, wrappers' options and the database for maintenance stay b
   expect(
     await snapshotAfter({ alopex, postgres }, "select current_setting('timezone'), current_setting('app.name')"),
   ).toEqual({ rows: [['Asia/Tokyo', 'shop']], marked: null })
+}, 60_000)
+
+test('a trigger of a temporary table that was open at the copy is in the way of nothing', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [data, copy] = [join(folder, 'data'), join(folder, 'copy')]
+  const db = await Database.open(Config.default().path(data))
+  const clients = [await db.pool.connect(), await db.pool.connect()]
+  for (const client of clients)
+    await client.query(`create temporary table t (n int);
+      create trigger g before update on t for each row execute function suppress_redundant_updates_trigger();
+      create rule r as on delete to t do instead nothing; alter table t enable always trigger g, enable always rule r`)
+  await db.execute('checkpoint')
+  cpSync(data, copy, { recursive: true })
+  for (const client of clients) client.release()
+  await db.close()
+  const written = await writeSnapshot(copy, join(folder, 'snapshot'), { database: 'alopex', tables: [] })
+  expect(written).toMatchObject({ tables: 0 })
 }, 60_000)
