@@ -7,8 +7,10 @@
  *
  * sql/executor has one file an operator; sql/planner makes the trees; sql/planner/explain/explain.ts prints them.
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { LockTarget, TableLockMode } from '../../storage/kv/kv.ts'
+import type { TimeTypes } from '../types/datetime/equal-times.ts'
 import type { AggregateCall, Expression, SubqueryLink } from './expression.ts'
 import type { Arbiters, ColumnInfo, FrameBound, PolicyCheck, Sample } from './query.ts'
 
@@ -42,7 +44,8 @@ export interface IndexBounds {
   readonly equal: readonly (
     | { readonly kind: 'value'; readonly expression: Expression }
     | { readonly kind: 'null' }
-    | { readonly kind: 'any'; readonly array: Expression }
+    /** `times`: the elements are another kind of time than the column. */
+    | { readonly kind: 'any'; readonly array: Expression; readonly times?: TimeTypes }
   )[]
   readonly lower: RangeBound | undefined
   readonly upper: RangeBound | undefined

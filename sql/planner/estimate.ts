@@ -11,6 +11,7 @@ import type { Estimate } from '../plan/plan.ts'
 import type { Relation } from '../plan/query.ts'
 import { ExpressionList, sameExpression, stripRelabel } from '../plan/walk.ts'
 import { MICROS_PER_DAY } from '../types/datetime/calendar.ts'
+import { TIMES } from '../types/datetime/equal-times.ts'
 import { passNode } from '../types/deadline.ts'
 import { quickDouble } from '../types/number/numeric.ts'
 import { OID } from '../types/oids.ts'
@@ -70,7 +71,6 @@ export interface Estimator {
 export type Peek = (e: Expression) => Value | undefined
 
 export const INTEGERS: ReadonlySet<Oid> = new Set([OID.int2, OID.int4, OID.int8])
-export const TIMES: ReadonlySet<Oid> = new Set([OID.date, OID.timestamp, OID.timestamptz])
 
 /** Near enough to be compared with a column's statistics. */
 function asOfType(value: Value | undefined, from: Oid, to: Oid): Value | undefined {

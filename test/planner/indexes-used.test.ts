@@ -78,6 +78,8 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ["tz > now() - interval '1 day'"],
   ["ts > now() - interval '1 day'"],
   ['tz >= current_date'],
+  ['tz = any($1::date[])', ['2011-03-11', '2011-03-12']],
+  ["ts = any('{2011-03-11 01:00+01, 2011-03-12}'::timestamptz[])"],
   ["d < timestamp '1950-01-09 12:00'"],
   ['id in (select 5 union select 7)'],
   ['id in (select unnest($1::int[]))', [1, 2]],
@@ -89,6 +91,9 @@ const SERVED: readonly (readonly [string, ...unknown[]])[] = [
   ['id in (with me as materialized (select 5 as id) select id from t where id = (select id from me))'],
   ['id in (select x.id from t x left join t y on y.big = x.a where x.id = (select 5) and y.b is null offset 0)'],
 ]
+
+/** By an index PostgreSQL misses local times that the clocks have skipped, which it finds by reading the table. */
+const WITHOUT_INDEXES = 'set enable_indexscan = off; set enable_bitmapscan = off'
 
 const oneOf = fc.constantFrom
 const operator = oneOf('<', '<=', '=', '>=', '>')
@@ -151,6 +156,13 @@ const single = fc.oneof(
   ),
   timeCondition('d', 'ts', 'tz'),
   timeCondition('d', 'ts', 'tz'),
+  made(
+    (c, op, moments, type) => (v) => `${c} ${op} (${v(`{${moments.map(String).join()}}`, `${type}[]`)}::${type}[])`,
+    oneOf('d', 'ts', 'tz'),
+    oneOf('= any', '= any', '<> all'),
+    fc.array(moment, { maxLength: 16, size: 'max' }),
+    oneOf('date', 'timestamp', 'timestamptz'),
+  ),
 )
 const joined = (word: string, part: fc.Arbitrary<Condition>) =>
   fc.array(part, { minLength: 1, maxLength: 3 }).map(
@@ -261,6 +273,22 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
     await onBoth('set plan_cache_mode = force_generic_plan')
     expect(await wholeScans(() => expectSame('select id from t where $1::int is null or id = $1', [5]))).toBe(1)
     await onBoth('reset plan_cache_mode')
+  })
+
+  test('a list of another kind of time has the equals of PostgreSQL, whatever the clocks skip or repeat', async () => {
+    const moments = `array(select day + step * interval '30 min' from unnest('{2011-03-13,2011-11-06,2011-12-30,2011-12-31}'::timestamp[]) day,
+      generate_series(0, 8) step) || '{infinity,1000-01-01,294276-12-30}'`
+    await clients[0]!.query(WITHOUT_INDEXES)
+    for (const zone of ['America/New_York', 'Pacific/Apia']) {
+      await onBoth(`set timezone = '${zone}'`)
+      for (const type of ['date', 'timestamp', 'timestamptz'])
+        for (const column of ['d', 'ts', 'tz'])
+          await expectSame(`select count(*), sum(id) from t where ${column} = any((${moments})::${type}[])`)
+    }
+    await expectSame(`select id, set_config('timezone', case when id % 3 = 0 then 'UTC' else 'Asia/Tokyo' end, true),
+      timestamptz '2011-03-01 00:00+00' + id * interval '24 h' = any(array(select date '2011-03-01' + n from generate_series(1, 12) n))
+      from generate_series(1, 9) id`)
+    await onBoth('reset timezone; reset enable_indexscan; reset enable_bitmapscan')
   })
 
   test('partitions are left out by a time of another type', async () => {
@@ -385,6 +413,7 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
 
   test.each(['UTC', 'America/New_York', 'Pacific/Apia'])('give the rows of PostgreSQL in %s', async (zone) => {
     await onBoth(`set timezone = '${zone}'`)
+    await clients[0]!.query(WITHOUT_INDEXES)
     await clients[1]!.query('set enable_seqscan = off')
     const asked = fc.oneof(
       fc.tuple(

@@ -9,6 +9,7 @@ import { hasByteEquality, isLooseRow } from '../../catalog/types/collations.ts'
 import { collationOf, commonCollation, DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, some } from '../../plan/walk.ts'
+import { equalTimes, isOtherTime, type TimeTypes } from '../../types/datetime/equal-times.ts'
 import { OID } from '../../types/oids.ts'
 import type { Type } from '../../types/type.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
@@ -30,6 +31,8 @@ export interface ArraySite {
   readonly all: boolean
   /** How values may be hashed for this operator; undefined: it is not plain equality (for ALL, inequality). */
   readonly hashKey: HashKey | undefined
+  /** The elements are another kind of time than the left side: their set holds for one time zone. */
+  readonly times: TimeTypes | undefined
   /** The array is the same for all rows of an execution: it needs to be computed once. */
   readonly steady: boolean
   /** It calls a stable function, and so is steady only while the settings are. */
@@ -47,14 +50,18 @@ export function arraySite(catalog: Catalog, e: AnyArray): ArraySite {
   // As if by COLLATE: the array's may have been written, and win over the column's.
   const element: Expression =
     collation === undefined ? each : { kind: 'relabel', arg: each, display: 'implicit', type, typmod: -1, collation }
+  const times = isOtherTime(e.left.type, type) ? { from: type, to: e.left.type } : undefined
   return {
     compare: callSite(catalog, e.function, [e.left, element], OID.bool),
     all: e.all,
     hashKey: hashKeyFor(catalog, e),
+    times,
     steady: right.kind !== 'const' && right.kind !== 'param' && isSteady(catalog, right),
     isStable: some(right, (node) => node.kind === 'call' && catalog.function(node.function)?.volatility === 's'),
     constant:
-      right.kind === 'const' && right.value !== null ? { array: asArray(right.value), set: undefined } : undefined,
+      right.kind === 'const' && right.value !== null && times === undefined
+        ? { array: asArray(right.value), set: undefined }
+        : undefined,
   }
 }
 
@@ -65,6 +72,8 @@ function hashKeyFor(catalog: Catalog, e: AnyArray): HashKey | undefined {
   const elementType = catalog.typeRow(e.right.type)?.element
   if (elementType === undefined || catalog.btreeStrategy(equality)?.strategy !== 3) return undefined
   if (!hasByteEquality(catalog, commonCollation([e.left, e.right])) || isLooseRow(catalog, e.left)) return undefined
+  if (isOtherTime(e.left.type, elementType))
+    return operator.owner === undefined ? catalog.type(e.left.type).hashKey : undefined
   // Records may differ in their columns' types, which is an error of the comparison.
   return e.left.type === OID.record ? undefined : sameHash(catalog, e.left.type, elementType)
 }
@@ -129,6 +138,7 @@ export class ArrayTest {
   #compare: Callable | undefined
   #last: ArrayValue | undefined
   #set: ArraySet | undefined
+  #timeZone: string | undefined
   #steady: Value | undefined
   #settingChanges: number | undefined
   constructor(site: ArraySite, x: Execution) {
@@ -162,10 +172,13 @@ export class ArrayTest {
 
   /** undefined: the array was not asked for before. */
   #setOf(array: ArrayValue, hashKey: HashKey): ArraySet | undefined {
-    const { constant } = this.#site
+    const { constant, times } = this.#site
     if (constant !== undefined) return (constant.set ??= new ArraySet(array, hashKey))
-    if (this.#last === array) return (this.#set ??= new ArraySet(array, hashKey))
+    const { settings } = this.#x.context
+    if (this.#last === array && (times === undefined || this.#timeZone === settings.timeZone))
+      return (this.#set ??= new ArraySet(times === undefined ? array : equalTimes(array, times, settings), hashKey))
     this.#last = array
+    this.#timeZone = times && settings.timeZone
     this.#set = undefined
     return undefined
   }

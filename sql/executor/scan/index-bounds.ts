@@ -5,10 +5,12 @@ import { invariant } from '../../../storage/keys/invariant.ts'
 import { type BoundValues, clusteredIndex, entryPrefix, keyColumn, pointWriter, rowPrefix } from '../../access/keys.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Plan, RangeBound } from '../../plan/plan.ts'
+import { equalTimes } from '../../types/datetime/equal-times.ts'
 import { timeBound } from '../../types/datetime/time-bound.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
+import { asArray } from '../expression/runtime.ts'
 import type { Execution } from '../operator.ts'
 import { boundValue } from './bound-value.ts'
 import type { IndexSource } from './index-pages.ts'
@@ -77,9 +79,16 @@ function pointOf(index: IndexSource, values: readonly ((x: Execution) => Value)[
 export function boundsOf(plan: IndexScan, env: CompileEnv): (x: Execution) => BoundValues {
   const { equal, lower, upper } = plan.bounds
   const none = () => null
-  const equals = equal.map((each) =>
-    each.kind === 'value' ? boundValue(each.expression, env) : each.kind === 'any' ? boundValue(each.array, env) : none,
-  )
+  const equals = equal.map((each): ((x: Execution) => Value) => {
+    if (each.kind !== 'any') return each.kind === 'value' ? boundValue(each.expression, env) : none
+    const { times } = each
+    const list = boundValue(each.array, env)
+    if (times === undefined) return list
+    return (x) => {
+      const array = list(x)
+      return array === null ? null : equalTimes(asArray(array), times, x.context.settings)
+    }
+  })
   const endOf = (bound: RangeBound | undefined, side: 'lower' | 'upper'): ((x: Execution) => Value) => {
     if (bound === undefined) return none
     const { expression, as } = bound

@@ -8,6 +8,7 @@ import { CONFLICT, commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { some } from '../../plan/walk.ts'
+import { TIMES } from '../../types/datetime/equal-times.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row } from '../../types/value.ts'
 import { isVolatileExpression } from '../effects.ts'
@@ -59,7 +60,6 @@ const PURE_KINDS: ReadonlySet<Expression['kind']> = new Set([
 ])
 const EQUAL = 3
 
-const TIMES: ReadonlySet<number> = new Set([OID.date, OID.timestamp, OID.timestamptz])
 const isPrinted = (type: Oid): boolean => TIMES.has(type) || type === OID.uuid || isImmutableByText(type, OID.text)
 
 export const soughtBy = (scan: Plan, filter: Expression | undefined, env: CompileEnv): Sought | undefined =>

@@ -22,9 +22,10 @@ import { CONFLICT, commonCollation } from '../../plan/collation.ts'
 import type { Call, Expression } from '../../plan/expression.ts'
 import type { IndexBounds, RangeBound } from '../../plan/plan.ts'
 import { sameExpression, stripRelabel } from '../../plan/walk.ts'
+import { isOtherTime } from '../../types/datetime/equal-times.ts'
 import { OID } from '../../types/oids.ts'
 import { conjunction, isVolatile, rebase, relationsIn } from '../conditions.ts'
-import { elementsIn, INTEGERS, TIMES } from '../estimate.ts'
+import { elementsIn, INTEGERS } from '../estimate.ts'
 import { layoutOf } from '../layout.ts'
 import { plainConjuncts } from '../plain-conditions.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
@@ -159,13 +160,17 @@ export function keyRange(r: ScanRequest, index: RelationRow, conditions: readonl
         isOfFamily(catalog.btreeStrategy(e.operator)?.family) &&
         [...relationsIn(e.right)].every((each) => each !== r.relation && r.available.has(each)),
     )
+    const listed =
+      any?.kind === 'any-array' ? catalog.baseType(catalog.typeRow(any.right.type)?.element ?? any.right.type) : type
+    const times = isOtherTime(type, listed) ? { from: listed, to: type } : undefined
     if (
       any?.kind === 'any-array' &&
-      isComparable(type, catalog.baseType(catalog.typeRow(any.right.type)?.element ?? any.right.type)) &&
+      (isComparable(type, listed) || times !== undefined) &&
       (multiple === 1 || (isCounted && hasLength(any.right) && multiple * elementsIn(any.right) <= COMBINATIONS_MAX))
     ) {
-      equal.push({ kind: 'any', array: outerOnly(any.right) })
-      use(any)
+      equal.push({ kind: 'any', array: outerOnly(any.right), ...(times && { times }) })
+      // The condition stays, for those who ask whether a plan depends on the settings.
+      use(any, times === undefined)
       isCounted &&= hasLength(any.right)
       multiple *= Math.max(2, elementsIn(any.right))
       continue
@@ -353,8 +358,6 @@ export function isComparable(columnType: Oid, valueType: Oid): boolean {
     (TEXTS.has(columnType) === TEXTS.has(valueType) && TEXTS.has(columnType))
   )
 }
-export const isOtherTime = (columnType: Oid, valueType: Oid): boolean =>
-  columnType !== valueType && TIMES.has(columnType) && TIMES.has(valueType)
 const comesNear = (columnType: Oid, valueType: Oid): boolean =>
   isOtherTime(columnType, valueType) || (columnType === OID.float4 && valueType === OID.float8)
 const TEXTS = new Set<Oid>([OID.text, OID.varchar, OID.name])

@@ -9,11 +9,12 @@ import { commonCollation } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { PartitionTest, Pruning } from '../../plan/plan.ts'
 import { some, stripRelabel } from '../../plan/walk.ts'
+import { isOtherTime } from '../../types/datetime/equal-times.ts'
 import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import { isVolatile, relationsIn } from '../conditions.ts'
 import { layoutOf } from '../layout.ts'
-import { columnCondition, isComparable, isKeyOf, isOtherTime } from './key-range.ts'
+import { columnCondition, isComparable, isKeyOf } from './key-range.ts'
 import type { ScanRequest } from './scan.ts'
 
 export const partitionTests = (r: ScanRequest, table: RelationRow): PartitionTest[] =>
