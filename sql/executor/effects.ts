@@ -53,14 +53,27 @@ export const filtersRowByRow = (e: Expression, env: CompileEnv): boolean =>
 /** Whether the expression may stand in a loop: nobody else is served in there, and it runs ahead of its consumer. */
 export const fitsLoop = (e: Expression, env: CompileEnv): boolean => !mayStop(e, env.catalog) && !goesRowByRow(e, env)
 
+const withMembers = (table: RelationRow, catalog: Catalog): readonly RelationRow[] =>
+  table.partitioning === undefined ? [table] : membersOf(catalog, table).map((member) => member.table)
+
+/** Whether a trigger is shown each row before it is inserted. */
+export const showsRowsFirst = (table: RelationRow, catalog: Catalog): boolean =>
+  withMembers(table, catalog).some(({ triggers = [] }) =>
+    triggers.some(
+      ({ timing, level, operations }) => timing !== 'after' && level === 'row' && operations.includes('insert'),
+    ),
+  )
+
 /** Whether triggers or checks could notice that a sequence has been drawn from for rows that are still to be inserted. */
 export const watchesInserts = (table: RelationRow, catalog: Catalog): boolean =>
-  (table.partitioning === undefined ? [{ table }] : membersOf(catalog, table)).some(
-    ({ table: { triggers = [], constraints } }) =>
-      triggers.some(
-        ({ timing, level, operations }) => timing !== 'after' && level === 'row' && operations.includes('insert'),
-      ) || constraints.some(({ check }) => check !== undefined && acts(check, catalog, leavesTrace)),
+  showsRowsFirst(table, catalog) ||
+  withMembers(table, catalog).some(({ constraints }) =>
+    constraints.some(({ check }) => check !== undefined && acts(check, catalog, leavesTrace)),
   )
+
+/** Whether PostgreSQL's COPY writes row by row because of this default. */
+export const keepsFromBatches = (e: Expression, catalog: Catalog): boolean =>
+  acts(e, catalog, (row) => row.name !== 'nextval')
 
 /** Built-in functions that change something of the session, and those that read it. A first argument names the sequence or setting. */
 const STATES = [

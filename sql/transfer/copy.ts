@@ -422,7 +422,6 @@ async function copyFrom(
   txn.beginStatement()
   const newTarget = () => new Target(session, table, columns, b, node.whereClause)
   const { filename } = node
-  // Before the file is opened: the error of a stream that nobody reads would end the process.
   const total = filename === undefined ? 0 : sizeOf(filename)
   let target = newTarget()
   const isParquet = options.format === 'parquet'
@@ -431,7 +430,8 @@ async function copyFrom(
       ? call.sink.copyIn(isText(options) ? 0 : 1, columns.length)
       : isParquet
         ? Readable.from([])
-        : createReadStream(filename)
+        : // Triggers run before it is read: an error waits for that.
+          createReadStream(filename).on('error', () => {})
   const described = columns.map(
     ({ name, type, typmod }): CopyColumn => ({ name, type: session.catalog.type(type), typmod }),
   )
@@ -488,6 +488,7 @@ async function copyFrom(
       bytes = rowsRead = 0
     }
     try {
+      await target.begin()
       await (isParquet ? loadParquet() : loadChunks())
       await target.finish()
     } catch (error) {
@@ -507,6 +508,9 @@ async function copyFrom(
     await reporting(session, progress, async () => session.runner.restartable(load, true))
   } catch (error) {
     await chunks.return?.()
+    // A stream's iterator that was never asked has not ended it.
+    if (source instanceof Readable) source.destroy()
+    callersLast(session, error)
     if (isUtf16 && error instanceof SqlError && error.code === '22021')
       error.fields = {
         ...error.fields,
@@ -517,6 +521,16 @@ async function copyFrom(
     release()
   }
   return `COPY ${target.count}`
+}
+
+/** A routine's error has the lines of COPY's own callers already when COPY adds its place: they belong behind that. */
+function callersLast(session: Backend, error: unknown): void {
+  if (!(error instanceof SqlError)) return
+  const { context = '' } = error.fields
+  const outer = `\n${session.contextNow().join('\n')}`
+  const at = outer === '\n' ? -1 : context.lastIndexOf(outer)
+  if (at < 0) return
+  error.fields = { ...error.fields, context: context.slice(0, at) + context.slice(at + outer.length) + outer }
 }
 
 /** The client is asked for its data first, as by PostgreSQL: psql would otherwise run a script's rows as statements. Throws 42809. */
@@ -734,19 +748,21 @@ class Target {
     })
   }
 
+  begin(): Promise<void> | void {
+    return this.#session.waits.drive(this.#load.begin())
+  }
+
   async insert({ rows, lineOf, rawOf, unreadable }: Rows): Promise<void> {
     try {
       this.count += await this.#session.waits.drive(this.#load.insert(rows))
     } catch (error) {
-      // PostgreSQL checks constraints that span rows when a batch is written: after it has read on, and without the line's text.
-      const code = error instanceof Error && error.name === 'SqlError' ? (error as SqlError).code : ''
-      if (unreadable !== undefined && (code === '23505' || code === '23P01')) throw unreadable
-      throw withLine(
-        error,
-        this.#table.name,
-        lineOf(this.#load.at),
-        code === '23505' || code === '23503' ? undefined : rawOf(this.#load.at),
-      )
+      // Of the table's own constraints: one that a function has broken comes with that function's context.
+      const code = error instanceof SqlError && error.fields.context === undefined ? error.code : undefined
+      // Foreign keys are checked for many rows together.
+      if (code === '23503') throw error
+      const isLate = (code === '23505' || code === '23P01') && this.#load.findsDuplicatesLate
+      if (isLate && unreadable !== undefined) throw unreadable
+      throw withLine(error, this.#table.name, lineOf(this.#load.at), isLate ? undefined : rawOf(this.#load.at))
     }
   }
 

@@ -16,7 +16,7 @@ import { doubled } from '../types/text/long.ts'
 import type { Type, TypeContext } from '../types/type.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { CopyOptions } from './copy-options.ts'
-import { ChunkQueue, type CopyColumn, CopyTextWriter, shownCopyData, unescaped } from './text-format.ts'
+import { ChunkQueue, type CopyColumn, CopyTextWriter, shownCopyData, unescaped, withPlace } from './text-format.ts'
 
 /** One line's fields as text; `raw` is the line for error messages. */
 export interface TextRecord {
@@ -37,16 +37,9 @@ export function withLine(
   raw: string | null | undefined,
   column?: string,
 ): unknown {
-  if (!(error instanceof Error) || error.name !== 'SqlError') return error
-  const known = error as SqlError
-  if (known.fields.context !== undefined) return error
   const given = raw === null ? 'null input' : `"${shownCopyData(raw ?? '')}"`
   const shown = raw === undefined ? '' : `: ${given}`
-  known.fields = {
-    ...known.fields,
-    context: `COPY ${table}, line ${line}${column === undefined ? '' : `, column ${column}`}${shown}`,
-  }
-  return error
+  return withPlace(error, `COPY ${table}, line ${line}${column === undefined ? '' : `, column ${column}`}${shown}`)
 }
 
 // ── The first line ───────────────────────────────────────────────────────────────────────────────────────────────

@@ -44,6 +44,14 @@ const SHOWN_MAX = 100
 export const shownCopyData = (text: string): string =>
   text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}...` : text
 
+/** The place comes behind what a trigger, a function or a type has said of its own. */
+export function withPlace(error: unknown, place: string): unknown {
+  if (!(error instanceof SqlError)) return error
+  const { context } = error.fields
+  error.fields = { ...error.fields, context: context === undefined ? place : `${context}\n${place}` }
+  return error
+}
+
 /**
  * Data in chunks, for readers of whole records. A record whose end has not come is looked for again only when there is
  * twice as much of it: reading n bytes takes n steps, however long the record and however small the chunks.
@@ -245,9 +253,7 @@ export class CopyTextReader {
   }
 
   #located(error: unknown, where: string, line: number): unknown {
-    if (error instanceof SqlError && error.fields.context === undefined)
-      error.fields = { ...error.fields, context: `COPY ${this.#table}, line ${line}${where}` }
-    return error
+    return withPlace(error, `COPY ${this.#table}, line ${line}${where}`)
   }
 
   #broken(message: string, raw: string, hint?: string): unknown {

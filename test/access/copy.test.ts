@@ -213,6 +213,7 @@ describe('a bulk load', () => {
         ...(where && { where: database.expression(where, table) }),
       })
       try {
+        for (const pause of inserter.begin()) await pause.promise
         for (const pause of inserter.insert(rows)) await pause.promise
         for (const pause of inserter.finish()) await pause.promise
         await session.commit()

@@ -137,6 +137,13 @@ test('a file that does not fit says what is wrong with it', async () => {
     message: 'column "c" of relation "u" is not in the Parquet file',
   })
   await expect(copy('w (b)')).rejects.toMatchObject({ code: '22P02', where: 'COPY w, line 1, column b' })
+  await db.execute(`CREATE FUNCTION no(int) RETURNS boolean LANGUAGE plpgsql AS $$BEGIN RAISE 'no'; END$$;
+    CREATE TABLE checked (a int CHECK (no(a)))`)
+  const text = `COPY checked (a) FROM '${file}' (FORMAT parquet)`
+  await expect(db.execute(`DO $$BEGIN ${text}; END$$`)).rejects.toMatchObject({
+    where: `PL/pgSQL function no(integer) line 1 at RAISE\nCOPY checked, line 1\nSQL statement "${text}"
+PL/pgSQL function inline_code_block line 1 at SQL statement`,
+  })
   expect(await copy('t (a)')).toBe(1)
   await db.execute(`COPY (SELECT 'no Parquet, but long enough') TO '${file}'`)
   await expect(copy('t')).rejects.toMatchObject({ code: '22P04' })

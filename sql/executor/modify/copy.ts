@@ -3,6 +3,7 @@
  * that INSERT checks is checked here, a batch of about a thousand rows at a time.
  *
  *     const load = createBulkInserter(table, x, env, columns)
+ *     yield* load.begin()                                   triggers before the statement: their errors are about no row
  *     for each batch: yield* load.insert(rows)              an error is about row `load.at` of the batch
  *     yield* load.finish()                                  foreign keys within the table, late unique constraints
  */
@@ -11,7 +12,7 @@ import type { RelationRow } from '../../catalog/catalog.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Row, Value } from '../../types/value.ts'
-import { goesRowByRow, watchesInserts } from '../effects.ts'
+import { goesRowByRow, keepsFromBatches, showsRowsFirst, watchesInserts } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { closeSpills } from '../memory/spill.ts'
@@ -41,7 +42,8 @@ export function createBulkInserter(
 export class BulkInserter implements Progress {
   /** Position in the last batch of the row at work. */
   at = 0
-  #begun = false
+  /** PostgreSQL would write these rows in batches, and so meet a duplicate only after it has read on, without its line's text. */
+  readonly findsDuplicatesLate: boolean
   readonly #x: Execution
   readonly #destination: Destination
   readonly #fill: ((given: Row) => MutableRow) | undefined
@@ -60,11 +62,17 @@ export class BulkInserter implements Progress {
     this.#isRowByRow = computed.some(
       (e) => e !== undefined && goesRowByRow(e, { ...env, isDrained: !isObserved, isObserved }),
     )
+    this.findsDuplicatesLate =
+      !showsRowsFirst(table, env.catalog) && !computed.some((e) => e !== undefined && keepsFromBatches(e, env.catalog))
+  }
+
+  *begin(): Generator<Pause, void, undefined> {
+    const { triggers } = this.#destination
+    if (triggers !== undefined) yield* triggers.begin('insert')
   }
 
   /** Takes the rows over. Answers how many went in (all that WHERE lets in). */
   *insert(rows: RowBatch): Generator<Pause, number, undefined> {
-    if (!this.#begun) yield* this.#begin()
     if (!this.#isRowByRow) return yield* this.#insertBatch(rows)
     let kept = 0
     for (const [at, row] of rows.entries()) {
@@ -107,14 +115,7 @@ export class BulkInserter implements Progress {
     return kept
   }
 
-  *#begin(): Generator<Pause, void, undefined> {
-    this.#begun = true
-    const { triggers } = this.#destination
-    if (triggers !== undefined) yield* triggers.begin('insert')
-  }
-
   *finish(): Generator<Pause, void, undefined> {
-    if (!this.#begun) yield* this.#begin()
     yield* this.#destination.finish()
   }
 
