@@ -143,6 +143,9 @@ test('a wrong cell is named by line and column', async () => {
   await expect(load('name,amount\nBo,1,2,3\nBo,1\nCy,2\n', {}, table)).rejects.toThrow(
     'line 2 has 4 cells where the table has 2',
   )
+  await expect(load('id,j\n1,{}\n2,{}\n3,{]\n', {}, 'CREATE TABLE people (id int, j json)')).rejects.toThrow(
+    'line 4, column j: invalid input syntax for type json',
+  )
   await expect(load('name,nose\nBo,1\n', {}, table)).rejects.toThrow('table people has no column nose')
 })
 

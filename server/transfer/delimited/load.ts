@@ -328,7 +328,7 @@ export async function loadText(
     const copy = `COPY ${table} (${target.map((each) => quoted(each.name)).join(', ')}) FROM STDIN`
     return await underUsersPath(client, () => copyIn(client, copy, pieces()))
   } catch (error) {
-    const where = error instanceof pg.DatabaseError ? /, line (\d+)(?:, column ([^:]+))?/.exec(error.where ?? '') : null
+    const where = error instanceof pg.DatabaseError ? PLACE_IN_COPY.exec(error.where ?? '') : null
     if (where === null) throw error
     const line = lines[Number(where[1]) - 1]
     throw new ConfigError(
@@ -338,6 +338,9 @@ export async function loadText(
     progress.end()
   }
 }
+
+/** Not the line of a JSON value, which comes before it. */
+const PLACE_IN_COPY = /^COPY .*?, line (\d+)(?:, column ([^:\n]+))?/m
 
 const ESCAPES: Readonly<Record<string, string>> = { '\\': '\\\\', '\t': '\\t', '\n': '\\n', '\r': '\\r' }
 const escaped = (cell: string): string => cell.replaceAll(/[\\\t\n\r]/g, (each) => ESCAPES[each]!)
