@@ -163,7 +163,7 @@ async function forgetNotes(database: Database): Promise<void> {
   }
 }
 
-/** Tables with a dropped column, or with values that have a dropped field at any depth. */
+/** Tables and materialized views with a dropped column, or with values that have a dropped field at any depth. */
 const WITH_REMAINS = `with recursive parts (part, whole) as (
     select atttypid, reltype from pg_attribute join pg_class c on c.oid = attrelid where attnum > 0 and reltype >= 16384
     union all select unnest(array[typelem, typbasetype]), oid from pg_type where oid >= 16384
@@ -172,12 +172,11 @@ const WITH_REMAINS = `with recursive parts (part, whole) as (
     select reltype from pg_attribute join pg_class c on c.oid = attrelid where attisdropped
     union select whole from holders join parts on part = type
   )
-  select oid::regclass::text as name, nullif(reloftype, 0)::regtype::text as type from pg_class where oid in (
-    select coalesce(pg_partition_root(oid), oid) from pg_class where relkind = 'r' and reltype in (table holders))`
+  select oid::regclass::text as name from pg_class where relkind in ('r', 'm') and reltype in (table holders)`
 
 /** Rows still hold the values of dropped columns, and statistics those of deleted rows. */
 async function forgetRemains(database: Database): Promise<void> {
-  const tables = await database.query<{ name: string; type: string | null }>(WITH_REMAINS)
+  const tables = await database.query<{ name: string }>(WITH_REMAINS)
   // Rows may break one that was never finished, and a rewrite would build it.
   const unfinished = await database.query<{ name: string }>(
     `select oid::regclass::text as name from pg_index join pg_class on oid = indexrelid
@@ -186,25 +185,8 @@ async function forgetRemains(database: Database): Promise<void> {
   for (const { name } of unfinished) await database.execute(`drop index ${name}`)
   // The functions of indexes may rely on it.
   await database.execute('reset search_path')
-  for (const { name, type } of tables) {
-    if (type !== null) await database.execute(`alter table ${name} not of`)
-    await rewriteRows(database, name)
-    if (type !== null) await database.execute(`alter table ${name} of ${type}`)
-  }
+  for (const { name } of tables) await database.execute(`cluster (rewrite) ${name}`)
   await database.execute('analyze')
-}
-
-/** By a generated column; by an update where that is refused because a column has the table's row type. */
-async function rewriteRows(database: Database, table: string): Promise<void> {
-  const adding = `alter table ${table} add column alopex_rewriting boolean`
-  try {
-    // In a transaction, so that an error does not cost the session and its settings.
-    await database.transaction((transaction) => transaction.execute(`${adding} generated always as (null) stored`))
-  } catch (error) {
-    if ((error as { code?: string }).code !== '0A000') throw error
-    await database.execute(`${adding}; update ${table} set alopex_rewriting = null`)
-  }
-  await database.execute(`alter table ${table} drop column alopex_rewriting`)
 }
 
 /** User mappings and subscriptions hold passwords, servers addresses, wrappers either. The servers stay: materialized views may depend on them. */

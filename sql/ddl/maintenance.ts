@@ -1,6 +1,7 @@
 /**
  * VACUUM, ANALYZE, CLUSTER, CHECKPOINT. VACUUM runs a round of garbage collection; the store cleans up after
- * itself anyway. CLUSTER marks its index and rebuilds the indexes: rows stay in the order of the primary key.
+ * itself anyway. CLUSTER marks its index and rebuilds the indexes: rows stay in the order of the primary key. Only our own
+ * CLUSTER (REWRITE) writes them anew, without what they still hold of dropped columns and fields; no constraint is asked.
  */
 
 import type { Node, VacuumStmt } from '@pgsql/types'
@@ -39,17 +40,13 @@ import {
 } from './context.ts'
 import { checkClusterable, findColumn } from './indexes/index-make.ts'
 import { requireNotInUse } from './tables/in-use.ts'
-import { refillIndex } from './tables/storage.ts'
+import { refillIndex, reorderTable } from './tables/storage.ts'
 
 const PG_CHECKPOINT = 4544 as Oid
 
 export function registerMaintenance(): void {
   define('VacuumStmt', async (session, node, call, statement) => {
-    const options = new Map(
-      (node.options ?? []).flatMap((each) =>
-        'DefElem' in each ? [[each.DefElem.defname!, each.DefElem.arg] as const] : [],
-      ),
-    )
+    const options = optionsOf(node.options)
     const vacuum = node.is_vacuumcmd === true
     const command = vacuum ? 'VACUUM' : 'ANALYZE'
     checkOptions(options, vacuum)
@@ -98,6 +95,10 @@ export function registerMaintenance(): void {
       requireOwner(ddl, found.owner, 'table', found.name)
     })
     requireNotInUse(ddl, table, 'CLUSTER')
+    if (truth(optionsOf(node.params), 'rewrite')) {
+      await rewriteRows(ddl, table)
+      return 'CLUSTER'
+    }
     if (node.indexname === undefined || node.indexname === '') {
       if (
         !table.indexes.some((each) => each === table.clusterOn || ddl.editor.relation(each)?.index?.clustered === true)
@@ -122,6 +123,16 @@ export function registerMaintenance(): void {
     return 'CHECKPOINT'
   })
 }
+
+async function rewriteRows(ddl: Ddl, table: RelationRow): Promise<void> {
+  if (table.oid < FIRST_USER_OID || table.partitioning !== undefined || table.foreign !== undefined)
+    throw sqlError('42809', `"${table.name}" has no rows that could be rewritten`)
+  // Without a conversion they would be copied as they lie.
+  await reorderTable(ddl, table, table, (row) => [...row])
+}
+
+const optionsOf = (nodes: readonly Node[] = []): ReadonlyMap<string, Node | undefined> =>
+  new Map(nodes.flatMap((each) => ('DefElem' in each ? [[each.DefElem.defname!, each.DefElem.arg] as const] : [])))
 
 const VACUUM_OPTIONS = new Set([
   'analyze',

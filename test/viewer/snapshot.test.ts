@@ -296,12 +296,29 @@ test('what was dropped stays behind in typed tables and in values of row types t
     create table deep (list wrapped[], spans span_multirange);
     insert into deep values (array[(2, 'xyzzy-list')::pair::wrapped], span_multirange(span((3, 'xyzzy-range'), null)));
     create table t (n int, gone text); create table audit (old t); insert into audit values ((4, 'xyzzy-audit'));
+    create materialized view kept as select old as viewed from audit; create unique index on kept (viewed);
+    create materialized view unfilled as table audit with no data;
+    create table parted (key int primary key, part pair) partition by list (key); create table piece partition of parted default;
+    insert into parted values (5, (5, 'xyzzy-part'));
     alter type pair drop attribute gone cascade; alter table t drop gone`
-  const query = "select *, (select reloftype::regtype from pg_class where relname = 'typed') from typed, deep, audit"
+  const query =
+    "select *, (select reloftype::regtype from pg_class where relname = 'typed') from typed, deep, audit, kept, parted"
   expect(await snapshotAfter({ alopex }, query)).toEqual({
-    rows: [['1', '{(2)}', '{["(3)",)}', '(4)', 'pair']],
+    rows: [['1', '{(2)}', '{["(3)",)}', '(4)', '(4)', '5', '(5)', 'pair']],
     marked: null,
   })
+}, 60_000)
+
+test('rows that break a check by now are written anew too, and the checks stay as they are', async () => {
+  const alopex = `create table t (n int, gone text); create table heir () inherits (t); create table audit (old t, n int);
+    insert into t values (1, 'xyzzy-own'); insert into heir values (2, 'xyzzy-heir'); insert into audit select t, 0 from only t;
+    create table open (); insert into open default values;
+    create function is_open() returns boolean language sql as 'select exists (table public.open)';
+    alter table t add check (n > 5) not valid, add constraint opened check (is_open());
+    alter table audit add check (n > 5) not valid; delete from open; alter table t drop gone`
+  const query = `select array(select t from t order by n), old,
+    array(select convalidated from pg_constraint where conrelid = 't'::regclass order by conname) from audit`
+  expect(await snapshotAfter({ alopex }, query)).toEqual({ rows: [['{(1),(2)}', '(1)', '{t,f}']], marked: null })
 }, 60_000)
 
 test("no trigger, rule or function of the database's own has a hand in the snapshot", async () => {
