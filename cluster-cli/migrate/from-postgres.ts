@@ -31,6 +31,9 @@ const PASSING = 'BEGIN RETURN NULL; END'
 const WRITERS = `SELECT DISTINCT virtualtransaction FROM pg_locks WHERE mode IN ('RowExclusiveLock', 'AccessExclusiveLock')
   AND database = (SELECT oid FROM pg_database WHERE datname = current_database())
   AND relation IN (SELECT tgrelid FROM pg_trigger WHERE tgname = '${OWN_SCHEMA}')`
+/** By default privileges. With an object of theirs in the schema, nothing in it would be trusted any more, and --undo would fail. */
+const LET_IN = `SELECT DISTINCT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END FROM pg_namespace, aclexplode(nspacl)
+  WHERE nspname = '${OWN_SCHEMA}' AND grantee <> nspowner AND pg_has_role(nspowner, 'USAGE')`
 
 function published({ isLogged, identity, key, hasUniqueIndex }: Table): 'all' | 'inserts' | 'nothing' {
   if (!isLogged) return 'nothing'
@@ -170,6 +173,8 @@ export class PostgresSource implements Source {
   async prepareStop(name: string): Promise<void> {
     await this.#client.query(`BEGIN; CREATE SCHEMA IF NOT EXISTS ${OWN_SCHEMA}`)
     await requireOwnSchemas(this.#client, 'source')
+    for (const role of await column(this.#client, LET_IN))
+      await this.#client.query(`REVOKE ALL ON SCHEMA ${OWN_SCHEMA} FROM ${role} CASCADE`)
     if ((await this.state()) === 'open') await this.#define(PASSING)
     await this.#client.query(`COMMENT ON FUNCTION ${REFUSAL} IS ${literal(name)}`)
     await this.#client.query('COMMIT')

@@ -396,6 +396,18 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await run(source, 'logged', 'insert into t values (1)')
   })
 
+  test.runIf(kind === 'postgres')(
+    "default privileges pass the migration's schema by",
+    { timeout: LIMIT_MS },
+    async () => {
+      const generous = 'create role favoured; alter default privileges grant all on schemas to favoured, public'
+      await make('generous', `create table t (a int primary key); ${generous}`)
+      expect(await migrate('generous', '--switch').ended).toMatchObject({ code: 0 })
+      const open = `select count(*) from pg_namespace where nspname = 'alopex_migration' and has_schema_privilege('favoured', oid, 'create')`
+      expect((await run(source, 'generous', open)).trim()).toBe('0')
+    },
+  )
+
   test("an ordinary role's schema of the migration's name is not trusted", { timeout: LIMIT_MS }, async () => {
     const theirs = `create role guest; create schema alopex_migration authorization guest; set role guest;
       create function alopex_migration.refuse() returns trigger language plpgsql as 'begin return null; /* has moved to */ end'`
