@@ -217,13 +217,18 @@ export class Client {
 
   conflicts(): Promise<Result<Conflict[]>> {
     return this.#call(async ({ database }) => {
-      // JSON writes times alike in every DateStyle.
+      // JSON writes times alike in every DateStyle. In UTC: Date reads no offset that has seconds.
       const conflicts = await database.query<Omit<Conflict, 'keptAt' | 'lostAt'> & Record<'keptAt' | 'lostAt', string>>(
         `SELECT id, table_name AS "table", key::json, column_name AS "column", kept, kept_by AS "keptBy",
-           pg_catalog.to_json(kept_at) AS "keptAt", lost, lost_by AS "lostBy", pg_catalog.to_json(lost_at) AS "lostAt"
+           pg_catalog.to_json(kept_at AT TIME ZONE 'UTC') AS "keptAt", lost, lost_by AS "lostBy",
+           pg_catalog.to_json(lost_at AT TIME ZONE 'UTC') AS "lostAt"
          FROM alopex_sync.conflicts c ORDER BY 2, c.key, 4, 1`,
       )
-      return conflicts.map((each) => ({ ...each, keptAt: new Date(each.keptAt), lostAt: new Date(each.lostAt) }))
+      return conflicts.map((each) => ({
+        ...each,
+        keptAt: new Date(`${each.keptAt}Z`),
+        lostAt: new Date(`${each.lostAt}Z`),
+      }))
     })
   }
 

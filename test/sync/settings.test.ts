@@ -45,13 +45,13 @@ test('the function of an earlier release gets the settings that it lacks', async
   expect(note!.proconfig).toContain('quote_all_identifiers=off')
 })
 
-test('a conflict has its times in every DateStyle', async () => {
-  const [a, b] = [await startWith('DateStyle = German', 'a'), await startNode('b')]
+test('a conflict has its times in every DateStyle and time zone', async () => {
+  const [a, b] = [await startWith('DateStyle = German', 'a'), await startWith("TimeZone = 'X5:30:15'", 'b')]
   await ok(a.connect(b.peer))
   await ok(a.put('k', 'a'))
   await ok(b.put('k', 'b'))
   await inSync(a)
   const [{ keptAt, lostAt } = {}] = await ok(b.conflicts())
-  expect(keptAt).toBeInstanceOf(Date)
+  expect(keptAt?.getTime()).toBeGreaterThan(0)
   expect(await ok(a.conflicts())).toMatchObject([{ keptAt, lostAt }])
 })
