@@ -26,10 +26,12 @@ const PAGE_BYTES = 256 << 10
 /** Hidden entries that are passed in one go: an UPDATE's subquery may want one row, with all that it has written lying beyond. */
 const SEARCHED_MAX = 16
 const INITIAL_BYTES = 8 << 10
+const NO_BYTES = Buffer.alloc(0)
 
 /** A page being put together from stored rows and buffered entries. */
 export class MergedPage {
-  buffer: Buffer = Buffer.allocUnsafeSlow(INITIAL_BYTES)
+  /** None until a row comes: most scans meet no own write, and a buffer costs as much as a short scan. */
+  buffer: Buffer = NO_BYTES
   bytes = 0
   count = 0
 
@@ -103,7 +105,7 @@ export class MergedPage {
   #reserve(size: number): number {
     const at = this.bytes
     if (at + size > this.buffer.length) {
-      const bigger = Buffer.allocUnsafeSlow(Math.max(at + size, this.buffer.length * 2))
+      const bigger = Buffer.allocUnsafeSlow(Math.max(at + size, this.buffer.length * 2, INITIAL_BYTES))
       this.buffer.copy(bigger, 0, 0, at)
       this.buffer = bigger
     }
