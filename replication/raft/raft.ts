@@ -150,6 +150,7 @@ export class Raft {
   // ── What the host asks for ─────────────────────────────────────────────────────────────────────────────────────
 
   tick(): void {
+    if (this.#awaitsOwnVote) return
     this.#electionElapsed++
     if (this.role !== 'leader') {
       if (this.#canLead && this.#electionElapsed >= this.#patience) {
@@ -191,7 +192,12 @@ export class Raft {
   }
 
   campaign(): void {
-    this.#stand(this.#options.preVote ? 'trial' : 'election')
+    if (!this.#awaitsOwnVote) this.#stand(this.#options.preVote ? 'trial' : 'election')
+  }
+
+  /** To stand anew before its disk is done would end no election, and each time put off those of the others. */
+  get #awaitsOwnVote(): boolean {
+    return this.role === 'candidate' && !this.#votes.has(this.id)
   }
 
   /** undefined: taken. A follower passes it on, and cannot know. */

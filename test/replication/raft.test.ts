@@ -285,3 +285,33 @@ test('votes that were given for entries which a crash has taken elect nobody', (
   expect(slow.raft.log.has(agreed)).toBe(false)
   expect(slow.raft.role).not.toBe('leader')
 })
+
+/** The first member is the least patient, and each of its saves takes `saveTicks`. Gives who leads in the end. */
+function electedBesideSlowDisk(count: number, saveTicks: number, isUrged = false): NodeId | undefined {
+  const voters: Members = { ...NO_MEMBERS, voters: new Set(NODES.slice(0, count)) }
+  const options = { preVote: true, checkQuorum: true, sendsTogether: false }
+  const members = [...voters.voters].map((id) => new Member(id, voters, { ...options, random: () => (id - 1) / 3 }))
+  const slow = members[0]!
+  const send = (message: Message): void => members.find(({ id }) => id === message.to)!.raft.step(message)
+  for (let tick = 0, waited = 0; tick < 200; tick++) {
+    if (isUrged) slow.raft.campaign()
+    for (const member of members) member.raft.tick()
+    for (let round = 0; round < 10; round++)
+      for (const member of members) {
+        const ready = member.raft.ready()
+        member.saving.push(ready)
+        for (const message of ready.messages) send(message)
+        while (member.saving.length > 0 && !(member === slow && member.saving[0]!.mustSync)) member.save(send)
+      }
+    waited = slow.saving.length === 0 ? 0 : (waited + 1) % saveTicks
+    if (waited === 0) slow.save(send)
+  }
+  return members.find(({ raft }) => raft.role === 'leader')?.id
+}
+
+test('an election ends though a save takes longer than the candidate would wait', () => {
+  expect.soft(electedBesideSlowDisk(1, 12)).toBe(1)
+  expect.soft(electedBesideSlowDisk(3, 12)).toBe(1)
+  expect.soft(electedBesideSlowDisk(5, 3, true)).toBe(1)
+  expect.soft(electedBesideSlowDisk(3, Number.POSITIVE_INFINITY)).toBe(2)
+})
