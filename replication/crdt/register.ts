@@ -34,9 +34,13 @@ export class LWWRegister<T> {
   }
 
   #take(written: Written<T>): boolean {
-    const { timestamp, node } = this.#written ?? { timestamp: Number.NEGATIVE_INFINITY, node: '' }
-    const isNewer = written.timestamp > timestamp || (written.timestamp === timestamp && written.node > node)
-    if (isNewer || this.#written === undefined) this.#written = written
+    if (this.#written === undefined || isNewer(written, this.#written)) this.#written = written
     return this.#written === written
   }
 }
+
+const isNewer = (a: Written<unknown>, b: Written<unknown>): boolean =>
+  timeOf(a) > timeOf(b) || (timeOf(a) === timeOf(b) && a.node > b.node)
+
+/** An earlier release kept none for what was set without one. */
+const timeOf = ({ timestamp = Number.NEGATIVE_INFINITY }: { readonly timestamp?: number }): number => timestamp

@@ -151,3 +151,13 @@ test('what a register is set to without a time can be replaced', () => {
   expect([register.set('first'), register.set('second'), register.set('old', 1)]).toEqual([true, true, false])
   expect(register.value()).toBe('second')
 })
+
+test('what an earlier release has set without a time is older than all else', () => {
+  const loaded = () => new LWWRegister<string>('a', JSON.parse('{"value":"timeless","node":"a"}'))
+  const [set, merged, other] = [loaded(), loaded(), new LWWRegister<string>('b')]
+  set.set('new')
+  other.set('new', 1)
+  other.merge(merged)
+  merged.merge(other)
+  expect([set.value(), merged.value(), other.value()]).toEqual(['new', 'new', 'new'])
+})
