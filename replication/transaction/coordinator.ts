@@ -33,6 +33,9 @@ export class InDoubtError extends Error {
 
 const NOTES = 'public.alopex_two_phase_commits'
 const NOTE = `INSERT INTO ${NOTES} VALUES ($1) ON CONFLICT DO NOTHING`
+/** Or a crash could take the decision back when the others have committed. PREPARE and its end always wait for the disk. */
+const DURABLE = `SELECT pg_catalog.set_config('synchronous_commit', 'on', true)
+  WHERE pg_catalog.current_setting('synchronous_commit') = 'off'`
 /** The transaction, the part, and the first shard's name in hex. */
 const PART = /^alopex:([\da-f-]{36}):\d+:([\da-f]+)$/
 const NAME_BYTES_MAX = 64
@@ -189,7 +192,10 @@ export class TwoPhaseCommit {
       const endParts = (commits: boolean) =>
         Promise.allSettled(parts.map(({ session, gid }) => endPart(session, gid, commits)))
       try {
-        if (parts.length > 0) await first.query(NOTE, [this.id])
+        if (parts.length > 0) {
+          await first.query(DURABLE)
+          await first.query(NOTE, [this.id])
+        }
         for (const { session, gid } of parts) await session.query(`PREPARE TRANSACTION '${gid}'`)
         await first.query('COMMIT').catch((cause: unknown) => {
           // Only a broken constraint or a conflict is certain to be a rollback.

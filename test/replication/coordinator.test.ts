@@ -110,3 +110,17 @@ test('a shard that is down keeps only its own transactions from being ended', as
   expect(await prepared()).toEqual([0, 0, 1])
   expect(await coordinatorOf().recover()).toBe(1)
 })
+
+test('the decision waits for the disk, whatever the session prefers', async () => {
+  const { dbs, coordinatorOf } = await bank()
+  await dbs[0]!.execute(`CREATE TABLE seen (setting text);
+    CREATE FUNCTION see() RETURNS trigger LANGUAGE plpgsql
+      AS $$ BEGIN INSERT INTO seen VALUES (current_setting('synchronous_commit')); RETURN NULL; END $$;
+    CREATE CONSTRAINT TRIGGER at_commit AFTER UPDATE ON account INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION see()`)
+  for (const setting of ['off', 'remote_apply']) {
+    const tx = await transfer(coordinatorOf())
+    await tx.executeOnShard("shard'0", `SET synchronous_commit = ${setting}`)
+    await tx.commit()
+  }
+  expect(await dbs[0]!.query('TABLE seen ORDER BY 1')).toEqual([{ setting: 'on' }, { setting: 'remote_apply' }])
+})
