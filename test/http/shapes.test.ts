@@ -131,6 +131,8 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
     'create table more ()',
     'truncate events',
     'create role r',
+    "create temp table beside (); comment on table events is 'lost'",
+    "analyze events; comment on column events.id is 'lost'",
     'select lo_create(0)',
     "select setval(pg_get_serial_sequence('events', 'id'), 1000)",
   ])
@@ -138,6 +140,17 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   const tickets = await Promise.all([a, b, c, c].map(ticket))
   await sql(b, 'create temp table mine (id serial primary key); insert into mine default values')
   await sql(b, "create temp sequence own; select setval('own', 5)")
+  await sql(
+    b,
+    `create temp table noted (id int constraint key primary key); comment on table noted is 'a';
+     comment on column noted.id is 'b'; comment on constraint key on noted is 'c'; comment on index key is 'd';
+     create domain pg_temp.plus as int constraint above check (value > 0); comment on constraint above on domain plus is 'e'`,
+  )
+  await sql(
+    b,
+    `create temp table origin (id int constraint above check (id > 0)); comment on constraint above on origin is 'a';
+     comment on column origin.id is 'b'; commit; create temp table staged (like origin including all) on commit drop; drop table origin`,
+  )
   expect((await divide(a, urlOf(b))).status).toBe(409)
   expect((await http(b, 'PUT /kv?key=k&quorum=2', '')).status).toBe(501)
   expect((await http(b, 'GET /route?key=k')).json).toMatchObject({ shard: 'b', nodes: ['a', 'b', 'c'] })

@@ -5,7 +5,8 @@
 import type { Txn } from '../../../storage/kv/kv.ts'
 import { relationSpan } from '../../access/keys.ts'
 import { objectsSpan } from '../../access/large-objects.ts'
-import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { Catalog, CommentRow, Descriptor, DescriptorKind, RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import { CLASS } from '../../catalog/classes.ts'
 import type { Change } from '../../catalog/store/editor.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Transaction } from '../transaction.ts'
@@ -18,7 +19,7 @@ export function checkCommit({ writes }: Steering, transaction: Transaction): voi
   if (writes === 'none') throw changingShape()
   if (writes === 'all') return
   const { catalog, txn } = transaction
-  if (transaction.hasCatalogChanges && !transaction.edit().changes.every((change) => isTemporary(catalog, change)))
+  if (transaction.hasCatalogChanges && !areTemporary(catalog, transaction.edit().changes))
     throw refused('definitions cannot be changed', 'Only rows reach the other nodes; TRUNCATE is no change of rows.')
   if (txn!.countOwn(objectsSpan(catalog.databaseOid)) > 0)
     throw refused('large objects cannot be changed', 'They do not reach the other nodes.')
@@ -48,10 +49,39 @@ const refused = (what: string, detail: string) =>
 const hasWritten = (txn: Txn, catalog: Catalog, table: RelationRow): boolean =>
   txn.countOwn(relationSpan(catalog.databaseOid, table)) > 0
 
-function isTemporary(catalog: Catalog, { kind, row, old }: Change): boolean {
-  const { name = '', namespace } = (row ?? old ?? {}) as Partial<RelationRow>
+function areTemporary(catalog: Catalog, changes: readonly Change[]): boolean {
+  const others = changes.filter(({ kind }) => kind !== 'comment')
+  if (!others.every(({ kind, row, old }) => isTemporary(catalog, kind, row ?? old))) return false
+  if (others.length === changes.length) return true
+  // A comment is in no schema, and what it was on may have been dropped with it.
+  const changed = others.flatMap(({ kind, row, old }) => (kind === 'statistics' ? [] : [row ?? [], old ?? []].flat()))
+  const standing = COMMENTED.flatMap((kind) =>
+    [...catalog.ownAll(kind)].filter((row) => isTemporary(catalog, kind, row)),
+  )
+  const temporary = new Set([...changed, ...standing].flatMap(withParts).map(({ oid }) => oid))
+  return changes.every(({ kind, row, old }) => {
+    if (kind !== 'comment') return true
+    const { classOid, object } = (row ?? old) as CommentRow
+    // Their numbers are the user's choice.
+    return classOid !== CLASS.largeObject && classOid !== CLASS.database && temporary.has(object)
+  })
+}
+
+const COMMENTED = ['relation', 'type', 'function', 'operator', 'collation'] as const
+
+function isTemporary(catalog: Catalog, kind: DescriptorKind, row: Descriptor | undefined): boolean {
+  const { name = '', namespace } = (row ?? {}) as Partial<RelationRow>
   const schema = kind === 'namespace' ? name : namespace && catalog.namespace(namespace)?.name
   return kind === 'statistics' || /^pg_(?:toast_)?temp_/.test(schema || '')
+}
+
+function withParts(row: Descriptor): readonly Pick<Descriptor, 'oid'>[] {
+  const { constraints, triggers, rules, policies, statisticsObjects } = row as Partial<RelationRow>
+  const checks = (row as Partial<TypeRow>).domain?.checks
+  return [
+    row,
+    ...[constraints, triggers, rules, policies, statisticsObjects, checks].flatMap((parts) => [...(parts ?? [])]),
+  ]
 }
 
 const known = new WeakMap<Catalog, { readonly version: number; readonly tables: readonly RelationRow[] }>()
