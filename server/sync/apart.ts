@@ -20,6 +20,7 @@ interface Sequence extends Readonly<Record<'name' | 'step' | 'last' | 'start' | 
 
 /** In alopex_sync.node: no program's client has this database. */
 export const HOME = 'cluster'
+const INT8_MAX = 2n ** 63n - 1n
 export const USERS_RELATIONS = `pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
   WHERE c.oid >= 16384 AND relpersistence <> 't' AND nspname <> 'alopex_sync'`
 /** `dealt` is missing before a peer has dealt, and where one of an earlier release has. */
@@ -52,7 +53,7 @@ const isOfPeer = (query: Query): Promise<boolean> => hasTrustedColumn(query, 'al
 export async function dealSequences(query: Query, peers: bigint, place: bigint): Promise<void> {
   await query('ALTER TABLE alopex_sync.apart ADD IF NOT EXISTS dealt jsonb')
   for (const { name, cycles, start, last, least, most, ...sequence } of await query<Sequence>(SEQUENCES)) {
-    const step = BigInt(sequence.step)
+    const step = fitting(BigInt(sequence.step), INT8_MAX / peers)
     const [first, stride] = [BigInt(last) + step * (place + 1n), step * peers]
     const options = [`INCREMENT BY ${stride}`]
     // A cycle begins again at its bound, so each peer needs one of its own.
@@ -69,6 +70,9 @@ export async function dealSequences(query: Query, peers: bigint, place: bigint):
     await query('UPDATE alopex_sync.apart SET dealt = $2::text::jsonb WHERE name = $1', [name, dealt])
   }
 }
+
+/** An increment is a bigint, whatever the sequence's type. Where the peers' would not be one, they take shorter steps. */
+const fitting = (step: bigint, most: bigint): bigint => (step > most ? most : step < -most ? -most : step)
 
 /** `given`: the last values of all peers. `hasLostPeers`: but for those that were removed. */
 export async function reuniteSequences(

@@ -76,3 +76,19 @@ test('a replica by division goes by the settings that came with its store', { ti
   const shown = "select current_setting('work_mem'), current_setting('max_prepared_transactions')"
   expect(await ask(b, shown)).toEqual([['7MB', '3']])
 })
+
+test('sequences with the widest steps and the narrowest types are dealt', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair(`create sequence s; create sequence up increment ${2n ** 62n} minvalue ${-(2n ** 63n)};
+    create sequence down increment ${-(2n ** 63n)} maxvalue ${2n ** 63n - 1n} cycle;
+    create sequence small as smallint increment 20000 minvalue -32768; create sequence back as int increment -2000000000 maxvalue 2147483647`)
+  const DEFINED =
+    "select start_value, increment_by, min_value, max_value from pg_sequences where schemaname = 'public' order by 1, 2"
+  const DRAWN = "select nextval('up'), nextval('down'), nextval('small'), nextval('back')"
+  const defined = await ask(a, DEFINED)
+  await switchTo('ap', a, b)
+  const drawn = [await ask(a, DRAWN), await ask(b, DRAWN)].flat(2)
+  expect(new Set(drawn).size).toBe(8)
+  await switchTo('cp', a, b)
+  expect(await ask(b, DEFINED)).toEqual(defined)
+  expect(await ask(a, "select nextval('small')")).toEqual([['27232']])
+})
