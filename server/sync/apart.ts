@@ -6,6 +6,7 @@
  *
  * A copy has rows of all peers, and the positions of one. So it may count by the old step only behind those rows.
  */
+import { SYNC_TRIGGER } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { quoteLiteral } from '../../sql/types/text/quote.ts'
 
 /** In a transaction. */
@@ -39,6 +40,11 @@ const FILLED_COLUMNS = `SELECT format('%s %I.%I', CASE relkind WHEN 'r' THEN 'ON
     AND c.oid = relid AND attrelid = relid AND attnum = place AND seqrelid = $1::regclass AND NOT seqcycle
     AND y.oid = atttypid AND ARRAY[y.oid, typbasetype]::regtype[] && '{int2,int4,int8,numeric}'`
 
+/** The tables that sync, each with its name among peers: that stays when it is renamed, and in a dump. */
+const SYNCING = `(SELECT c.oid, format('%I.%I', nspname, relname) AS name,
+    convert_from(substr(tgargs, 1, position(decode('00', 'hex') IN tgargs) - 1), 'UTF8') AS known_as
+  FROM pg_trigger, ${USERS_RELATIONS} AND tgrelid = c.oid AND tgname = '${SYNC_TRIGGER}') syncing`
+
 /** Only a superuser's table is believed. */
 export async function hasTrustedColumn(query: Query, schema: string, table: string, column: string): Promise<boolean> {
   const text = `SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace JOIN pg_attribute ON attrelid = c.oid
@@ -48,6 +54,24 @@ export async function hasTrustedColumn(query: Query, schema: string, table: stri
 }
 
 const isOfPeer = (query: Query): Promise<boolean> => hasTrustedColumn(query, 'alopex_sync', 'apart', 'dealt')
+
+/** Of a table that has just begun to sync. */
+export const noteTable = (query: Query, name: string): Promise<void> => noteTables(query, 'oid = $1::regclass', name)
+
+/** Clients go on while tables begin to sync. Those that an earlier release has noted are known by their names alone. */
+export async function followRenames(query: Query): Promise<void> {
+  await query('ALTER TABLE alopex_sync.apart ADD IF NOT EXISTS known_as text')
+  const moved = await query<{ known: string }>(`DELETE FROM alopex_sync.apart
+    WHERE known_as IS NOT NULL AND (name, known_as) NOT IN (SELECT name, known_as FROM ${SYNCING}) RETURNING known_as AS known`)
+  for (const { known } of moved) await noteTables(query, 'known_as = $1', known)
+}
+
+/** The name may have been a sequence's. */
+async function noteTables(query: Query, condition: string, value: string): Promise<void> {
+  const text = `INSERT INTO alopex_sync.apart (name, known_as) SELECT name, known_as FROM ${SYNCING} WHERE ${condition}
+    ON CONFLICT (name) DO UPDATE SET known_as = excluded.known_as, step = NULL, last = NULL`
+  await query(text, [value])
+}
 
 /** The peer at `place` gets every `peers`-th value. */
 export async function dealSequences(query: Query, peers: bigint, place: bigint): Promise<void> {
@@ -127,6 +151,7 @@ export async function leavePeers(query: Query): Promise<readonly string[]> {
 }
 
 export async function endSync(query: Query): Promise<void> {
+  await followRenames(query)
   const text = 'SELECT name FROM alopex_sync.apart WHERE step IS NULL AND to_regclass(name) IS NOT NULL'
   for (const { name } of await query<{ name: string }>(text)) await query(`ALTER TABLE ${name} RESET (alopex.sync)`)
   await query('DROP TABLE alopex_sync.apart')

@@ -1,7 +1,7 @@
 /** Changes of shape that meet what users have set up, or a node that is late. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
-import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 import { urlOf } from '../support/doors.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -91,4 +91,29 @@ test('sequences with the widest steps and the narrowest types are dealt', { time
   await switchTo('cp', a, b)
   expect(await ask(b, DEFINED)).toEqual(defined)
   expect(await ask(a, "select nextval('small')")).toEqual([['27232']])
+})
+
+test('what is renamed during the switch is as before afterwards', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair(`create sequence s; create table t (id serial primary key); insert into t default values;
+    create table z (id int primary key)`)
+  const SYNCING =
+    "select relname from pg_trigger join pg_class c on c.oid = tgrelid where tgname = 'alopex_sync' and relname <> 'store'"
+  const switchBeside = async (table: string, renames: string): Promise<unknown> => {
+    const holder = await connect(a)
+    await holder.query('begin; lock z')
+    const switched = switchTo('ap', a, b).catch((error: { code: string }) => error.code)
+    await untilAnswer(a, SYNCING, [[table]])
+    await holder.query(`${renames}; commit`)
+    return switched
+  }
+  // Peers would know both by one name.
+  expect(await switchBeside('t', 'alter table t rename to u; create table t (id int primary key)')).toBe('42710')
+  expect(await ask(a, SYNCING)).toEqual([])
+  await ask(a, 'drop table t')
+  expect(await switchBeside('u', 'alter table u rename to v; alter sequence t_id_seq rename to u')).toBeUndefined()
+  for (const at of [a, b]) await ask(at, 'insert into v default values')
+  await switchTo('cp', a, b)
+  await ask(a, 'insert into v default values')
+  expect(await ask(a, 'select count(*)::int from v')).toEqual([[4]])
+  expect(await ask(a, SYNCING)).toEqual([])
 })

@@ -26,9 +26,11 @@ import type { Topology } from '../../serve.ts'
 import {
   dealSequences,
   endSync,
+  followRenames,
   HOME,
   hasTrustedColumn,
   leavePeers,
+  noteTable,
   type Query,
   reuniteSequences,
   USERS_RELATIONS,
@@ -145,14 +147,15 @@ export class OwnDatabase {
     for (const { name } of tables.filter(({ maySync }) => maySync))
       await this.#alter(async (sql) => {
         await sql.execute(`ALTER TABLE ${name} SET (alopex.sync = on)`)
-        await sql.execute('INSERT INTO alopex_sync.apart (name) VALUES ($1) ON CONFLICT DO NOTHING', [name])
+        await noteTable(queryOf(sql), name)
       }).catch((error: unknown) => {
         // The type of its key.
         if ((error as { code?: string }).code !== '0A000') throw error
         left.push(name)
       })
     await this.drain()
-    await this.#run(async (sql) => {
+    await this.#alter(async (sql) => {
+      await followRenames(queryOf(sql))
       await sql.execute('DELETE FROM alopex_sync.apart WHERE step IS NOT NULL')
       for (const { name, step } of await sql.query<Sequence>(SEQUENCES))
         await sql.execute(`INSERT INTO alopex_sync.apart SELECT $1, $2, last_value FROM ${name}`, [name, step])
@@ -170,6 +173,7 @@ export class OwnDatabase {
     )
     if (partly !== undefined) throw refused(`${partly.name} has columns that do not sync`)
     await sql.execute('CREATE TABLE IF NOT EXISTS alopex_sync.apart (name text PRIMARY KEY, step bigint, last bigint)')
+    await followRenames(queryOf(sql))
   }
 
   /** Gives their names. A publisher's changes may be ones that peers cannot pass on: TRUNCATE, rows without a key. */
