@@ -69,6 +69,8 @@ function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefi
   const { port1: answers, port2 } = new MessageChannel()
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
+    // A program's flags may not suit a thread: with --input-type none starts.
+    execArgv: [],
     workerData: {
       ...place,
       answers: port2,

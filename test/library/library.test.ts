@@ -1,10 +1,11 @@
 /** The database inside a program: its API, values as node-postgres gives them, and what is built on that. */
 
-import { spawn } from 'node:child_process'
+import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { eq } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/node-postgres'
 import { integer, pgTable, text } from 'drizzle-orm/pg-core'
@@ -16,6 +17,7 @@ import { StoreLockedError } from '../../server/config/config.ts'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { takeOver } from '../../server/listening/visitors.ts'
 import { createLog } from '../../server/monitoring/log.ts'
+import { autoThreads } from '../../server/threads/cores.ts'
 import { sql } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -257,6 +259,19 @@ test('a second process joins the first, and takes over when it ends', async () =
     .toEqual([{ n: 1 }, { n: 2 }])
   await second.execute('INSERT INTO t VALUES (3)')
   expect((await counts.next()).value).toEqual([{ count: 3 }])
+})
+
+test.skipIf(autoThreads() === 1)("queries' threads start without their program's flags", async () => {
+  const program = `
+    import { Database } from ${JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)}
+    const db = await Database.open(${JSON.stringify(temporaryFolder())})
+    const first = new Promise((resolve) => process.once('worker', (worker) => worker.once('message', () => resolve('works')).once('error', resolve)))
+    await db.execute('CREATE TABLE t AS SELECT 1 AS n')
+    await db.execute('SET force_parallel_mode = on; SELECT count(*) FROM t')
+    process.stdout.write(String(await first))
+    await db.close()`
+  const { stdout } = await promisify(execFile)(process.execPath, ['--import=tsx', '--input-type=module', '-e', program])
+  expect(stdout).toBe('works')
 })
 
 test('a program joins a server that has the folder', async () => {
