@@ -7,6 +7,7 @@
  *   two that GRANT on the same table: both hold, where PostgreSQL says XX000 (tuple concurrently updated)
  *   a snapshot from before a new primary key or a REFRESH: 40001, where PostgreSQL shows rows
  *   a new attribute and a new use of its type wait for each other
+ *   SERIALIZABLE takes a unique value that it saw and another has freed: PostgreSQL's 40001, whose detail says "during write"
  *
  * RECORD=1 writes the file anew, from PostgreSQL with TEST_TARGET=postgres.
  */
