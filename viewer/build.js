@@ -105,7 +105,8 @@ function hostOf(file) {
   const absent = [...new Set(importedNames(file))].filter((name) => !own.has(name))
   return [
     `export * from './${file}'`,
-    "const absent = (what) => () => { throw Object.assign(new Error(`there is no ${what} in a browser`), { code: 'ENOENT' }) }",
+    `const code = '${file === 'crypto.ts' ? '0A000' : 'ENOENT'}'`,
+    "const absent = (what) => () => { throw Object.assign(new Error(`there is no ${what} in a browser`), { code }) }",
     ...absent.map((name) => `export const ${name} = absent('${name}')`),
   ].join('\n')
 }

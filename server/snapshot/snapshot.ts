@@ -221,7 +221,8 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   await database.query('select lo_unlink(oid) from pg_largeobject_metadata')
   const wanted = patterns.flatMap((pattern) => {
     const found = tablesCalled(all, pattern, matches)
-    if (found.length === 0) throw new Error(`no table is called ${pattern}`)
+    if (found.length === 0)
+      throw new Error(`no table is called ${pattern}; a view comes along with the tables that it reads`)
     return found
   })
   const kept = await keepFamilies(database, wanted)

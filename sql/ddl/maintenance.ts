@@ -55,6 +55,8 @@ export function registerMaintenance(): void {
     const analyzes = !vacuum || truth(options, 'analyze')
     const skipLocked = truth(options, 'skip_locked')
     const targets = await tablesOf(ddl, node, command, skipLocked, analyzes)
+    if (analyzes && targets.length > 0 && session.server.isSnapshot)
+      throw sqlError('25006', 'cannot execute ANALYZE: this is a snapshot')
     // A change of a type reaches the values in statistics without locking their table.
     const write = async (step: () => Promise<void> | void) => (skipLocked ? step() : untilDone(ddl, step))
     if (vacuum)

@@ -243,14 +243,22 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       await failed(viewer.query('INSERT INTO products VALUES (0)')),
       await failed(viewer.query('DROP TABLE products')),
       await failed(viewer.query('SET transaction_read_only = off; DELETE FROM products')),
+      await failed(viewer.query('ANALYZE products')),
       await failed(viewer.query('SELECT * FROM product')),
     ]`)
     expect(refused).toEqual([
       '25006 cannot execute INSERT in a read-only transaction',
       '25006 cannot execute DROP TABLE in a read-only transaction',
       '25006 cannot set transaction read-write mode: this is a snapshot',
+      '25006 cannot execute ANALYZE: this is a snapshot',
       '42P01 relation "product" does not exist',
     ])
+  }, 60_000)
+
+  test('a cipher is not supported', async () => {
+    expect(await inPage(`return await failed(viewer.query("SELECT pgp_sym_encrypt('a', 'k')"))`)).toMatch(
+      /^0A000 there is no/,
+    )
   }, 60_000)
 
   test('what was loaded once is there without a network', async () => {
