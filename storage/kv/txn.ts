@@ -14,7 +14,7 @@ import { printKey } from '../keys/print.ts'
 import { beneath, isBeneath, onTop } from '../mvcc/beneath.ts'
 import type { SerialTxn } from '../mvcc/dependencies.ts'
 import { Depths } from '../mvcc/depths.ts'
-import { type Footprint, writtenBy } from '../mvcc/footprint.ts'
+import { Footprint, writtenBy } from '../mvcc/footprint.ts'
 import { ONLOOKER, STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
 import { BULK_FROM, BULK_FROM_NEW, LockOwner, type LocksMark } from '../mvcc/locks.ts'
 import { type Moved, OTHER_PARTITION, OwnMoves, tableOf } from '../mvcc/own-moves.ts'
@@ -528,6 +528,8 @@ export class KvTxn extends SnapshotHolder implements Txn {
 
   lockNew(key: Key, policy: WaitPolicy = 'wait'): Promise<boolean> | boolean | undefined {
     if (this.isolation !== 'read-committed' && !this.hasBeneath) this.#lookBeneath(key)
+    if (this.#serial !== undefined && this.#store.range.isNewerThan(key, this.snapshot))
+      (this.#serial.taken ??= new Footprint()).add(key)
     return this.#lockRow(key, STRENGTH_NUMBER.update, policy, this.#bulkFrom(BULK_FROM_NEW))
   }
 

@@ -49,6 +49,8 @@ export class SerialTxn {
   /** Declared so; the others may write yet. */
   readonly isReadOnly: boolean
   readonly reads = new Reads()
+  /** Keys that it took after another had freed them, since its snapshot: it comes after that one, as after a reader of them. */
+  taken: Footprint | undefined
   /** See `transferReads`: a statement or cursor may come to read there afterwards. */
   transfers: { readonly old: Footprint; readonly to: KeySpan }[] | undefined
   /** All their `old`, to rule them out at once. */
@@ -168,8 +170,8 @@ export class Dependencies {
 
   /** Whether someone who comes before the transaction ends after its `next` did. One that is not READ ONLY may write yet. */
   #readBefore(txn: SerialTxn, written: Footprint): Key | undefined {
-    for (const { reach, reads } of this.#committed) {
-      const key = reach >= txn.next ? reads.meets(written) : undefined
+    for (const { reach, reads, writes } of this.#committed) {
+      const key = reach >= txn.next ? (reads.meets(written) ?? txn.taken?.meets(writes)) : undefined
       if (key !== undefined) return key
     }
     for (const other of this.#active) {

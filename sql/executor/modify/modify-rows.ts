@@ -708,14 +708,8 @@ export class TableRun {
       const waiting = this.#claimEntry(index, row, after)
       if (waiting !== undefined) return waiting
     }
-    if (before !== undefined && before !== after) this.#removeEntry(before, beforeMeets)
+    if (before !== undefined && before !== after) this.#txn.remove(before)
     return this.#addEntry(index, row, key, before)
-  }
-
-  /** SERIALIZABLE: whoever takes a unique value that has been freed comes after the one who freed it, as after a reader of its entry. */
-  #removeEntry(entry: Key, meets: boolean): void {
-    if (meets && this.#txn.isolation === 'serializable') this.#txn.get(entry)
-    this.#txn.remove(entry)
   }
 
   /** Until a unique index is valid, rows may have equal values, and the entry may be another one's. */
@@ -746,7 +740,7 @@ export class TableRun {
           const waiting = this.#lock(entry, 'update', true)
           if (waiting !== undefined) return waiting
         }
-        this.#removeEntry(entry, index.meets)
+        this.#txn.remove(entry)
       }
       this.#stage++
     }
