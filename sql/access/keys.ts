@@ -17,7 +17,15 @@ import type { Key, Oid } from '../../storage/keys/brand.ts'
 import { OrderedDecoder } from '../../storage/keys/decode.ts'
 import { createKeyEncoder, int32Key, int64Key } from '../../storage/keys/encode.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
-import { indexPrefix, prefixSpan, rowKeyPrefix, successor, tableSpan } from '../../storage/keys/map.ts'
+import {
+  indexPrefix,
+  prefixSpan,
+  readVarint,
+  rowKeyPrefix,
+  successor,
+  tableSpan,
+  varint,
+} from '../../storage/keys/map.ts'
 import type { Span } from '../../storage/kv/kv.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
 import { keyType } from '../catalog/types/collations.ts'
@@ -46,6 +54,14 @@ export const leftOutPrefix = (database: Oid, index: RelationRow): Key =>
 export const relationSpan = (database: Oid, relation: RelationRow): Span => tableSpan(database, relation.storageId)
 /** The table's rows. */
 export const rowSpan = (database: Oid, table: RelationRow): Span => prefixSpan(rowPrefix(database, table))
+
+/** Whether it is an index whose entries hold their rows' whole keys, the database's number included. */
+export const namesRows = ({ kind, index }: RelationRow): boolean =>
+  kind === 'i' && !index!.clustered && (index!.method === 'btree' || index!.method === 'hash')
+
+/** The key of a row or entry under another database's number. */
+export const inDatabase = (database: Oid, key: string): Key =>
+  (key.slice(0, 1) + varint(database) + key.slice(readVarint(key, 1)![1])) as Key
 
 /** One column of keys: its order, and which value of a row goes there. */
 export interface KeyColumn {

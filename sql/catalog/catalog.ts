@@ -765,6 +765,8 @@ export interface DatabaseRow {
   readonly locale?: CollationLocale
   /** How many corrections of functions its indexes follow (sql/embedded/rules.ts). */
   readonly rules?: number
+  /** The indexes that it has from its template lead to its own rows (sql/embedded/copied-indexes.ts). */
+  readonly hasOwnEntries?: true
   readonly acl?: readonly string[]
   readonly settings?: readonly string[]
 }

@@ -4,10 +4,10 @@
  */
 
 import type { Node } from '@pgsql/types'
-import type { Key, Oid } from '../../storage/keys/brand.ts'
-import { databaseSpan, readVarint, sequenceKey, varint } from '../../storage/keys/map.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
+import { databaseSpan, readVarint, sequenceKey } from '../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
-import { relationSpan } from '../access/keys.ts'
+import { inDatabase, namesRows, relationSpan } from '../access/keys.ts'
 import { isSystemLocale } from '../catalog/builtin/system-locales.ts'
 import type { DatabaseRow, RelationRow } from '../catalog/catalog.ts'
 import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../catalog/descriptors/subscription-schema.ts'
@@ -194,6 +194,7 @@ export function registerDatabases(): void {
       allowConnections: change.allowConnections ?? true,
       isTemplate: change.isTemplate ?? false,
       ...(locale === undefined ? {} : { locale }),
+      hasOwnEntries: true,
       ...(template.rules === undefined ? {} : { rules: template.rules }),
     }
     const txn = session.transaction.ensure()
@@ -276,7 +277,7 @@ export function registerDatabases(): void {
   })
 }
 
-/** Rows and index entries under the other database's number; storage ids stay the same. */
+/** Rows and index entries under the other database's number, also where an entry names its row; storage ids stay the same. */
 async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {
   const { session } = ddl
   const txn = session.transaction.ensure()
@@ -285,7 +286,8 @@ async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {
   const scanner = txn.scanNewest(span)
   // Two subscribers would share one slot.
   const subscriptions = subscriptionsOf(ddl, from)?.storageId
-  const prefix = span.from.slice(0, 1) + varint(to)
+  const indexes = [...session.server.catalogs.catalog(from).ownAll('relation')].filter(namesRows)
+  const naming = new Set(indexes.map(({ storageId }) => storageId))
   try {
     for (let page = scanner.next(1024); page !== undefined; page = scanner.next(1024)) {
       let at = 0
@@ -293,9 +295,11 @@ async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {
         const keyEnd = at + PAGE_HEADER_BYTES + page.buffer.readUInt32LE(at)
         const valueEnd = keyEnd + page.buffer.readUInt32LE(at + 4)
         const key = page.buffer.toString('latin1', at + PAGE_HEADER_BYTES, keyEnd)
-        const [, after] = readVarint(key, 1)!
-        if (subscriptions === undefined || readVarint(key, after)?.[0] !== subscriptions)
-          txn.put((prefix + key.slice(after)) as Key, page.buffer.subarray(keyEnd, valueEnd))
+        const [storage] = readVarint(key, readVarint(key, 1)![1])!
+        const value = naming.has(storage)
+          ? Buffer.from(inDatabase(to, page.buffer.latin1Slice(keyEnd, valueEnd)), 'latin1')
+          : page.buffer.subarray(keyEnd, valueEnd)
+        if (storage !== subscriptions) txn.put(inDatabase(to, key), value)
         at = valueEnd
       }
       if (sliceOver()) await session.waits.turn()

@@ -75,6 +75,7 @@ import type { Graphs } from '../vector/index-graph.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
 import { openVectorIndexes } from '../vector/vector-indexes.ts'
 import { type Autoanalyze, startAutoanalyze } from './autoanalyze.ts'
+import { mendCopiedIndexes } from './copied-indexes.ts'
 import { extentsOf, type TableExtent } from './extents.ts'
 import { endIfMoved, refuseMoved } from './moved.ts'
 import { followRules } from './rules.ts'
@@ -208,7 +209,9 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
   if (node.isSnapshot || passesAll(options.cluster)) return node
   node.vectors.start(vectorSpecs(catalogs))
   // A replica cannot write. It gets the result from its primary, or is opened again to become one.
-  if (!isReplica) await followRules(node)
+  if (isReplica) return node
+  await mendCopiedIndexes(node)
+  await followRules(node)
   return node
 }
 

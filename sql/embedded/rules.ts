@@ -68,7 +68,7 @@ export async function followRules(server: RuledServer): Promise<void> {
   })
 }
 
-async function change(server: RuledServer, database: Oid, edit: (editor: Editor) => void): Promise<void> {
+export async function change(server: RuledServer, database: Oid, edit: (editor: Editor) => void): Promise<void> {
   const txn = server.kv.begin({ isolation: 'read-committed', readOnly: false, pid: 0, lockTimeoutMs: () => 0 })
   txn.beginStatement()
   const editor = server.catalogs.edit(database, txn)
@@ -130,5 +130,5 @@ async function rebuild(server: RuledServer, database: Oid, name: string, index: 
 }
 
 const quote = (name: string): string => `"${name.replaceAll('"', '""')}"`
-const nameOf = (catalog: Catalog, row: RelationRow): string =>
+export const nameOf = (catalog: Catalog, row: RelationRow): string =>
   [catalog.namespace(row.namespace)?.name ?? '', row.name].map(quote).join('.')

@@ -232,3 +232,30 @@ explain table sorted;
   expect(text).toContain('less\n97\n')
   expect(text.match(/Index Cond/g)).toHaveLength(2)
 })
+
+// `prod` had users (id, mail unique, name with a hash index): Ann and Bob. `staging` is its copy, `second` a copy of that. `twice`, another
+// copy, deleted Bob by his mail, which took him from `prod` and left his row here, and then inserted his mail again.
+test("indexes that were copied from a template lead to their own database's rows", async () => {
+  const folder = unpacked('template-indexes')
+  const check = `set enable_seqscan = off;
+select string_agg(name, ' ') as by_mail from users where mail in ('a@x', 'b@x');
+update users set name = name || '!' where mail = 'a@x';
+select string_agg(name, ' ' order by id) as all from users;
+`
+  for (const ann of ['Ann', 'Ann!']) {
+    const server = await openFolder(folder)
+    for (const [database, byMail, all] of [
+      ['staging', `${ann} Bob`, `${ann}! Bob`],
+      ['second', `${ann} Bob`, `${ann}! Bob`],
+      ['twice', `${ann} Bobby`, `${ann}! Bob Bobby`],
+      ['prod', ann, `${ann}!`],
+    ] as const) {
+      const session = await server.connect('postgres', database)
+      const text = await runScript(session, check)
+      await session.close()
+      expect(text, database).toContain(`by_mail\n${byMail}\n`)
+      expect(text, database).toContain(`all\n${all}\n`)
+    }
+    await server.close()
+  }
+})
