@@ -20,7 +20,7 @@ import { adoptAbandoned } from '../ddl/tables/temporary.ts'
 import { objectsIn, vacantSchemas } from '../ddl/tables/temporary-schemas.ts'
 import type { Counters } from '../executor/counters.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { silentSink } from '../routines/silent-sink.ts'
+import { workerSink } from '../routines/silent-sink.ts'
 import type { ClientSession } from '../session/client-session.ts'
 import type { Cluster } from '../session/nodes/cluster.ts'
 import type { Sink } from '../session/session.ts'
@@ -131,7 +131,7 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
     const session = server.openWorker(database, 'autovacuum worker')
     worker = session
     try {
-      await run(session, { ...silentSink(session), ...UNHEARD })
+      await run(session, workerSink(session))
     } catch (error) {
       // The session has told the log of it, as of any statement's error. There will be another round.
       if (!(error instanceof SqlError)) server.log('warn', `could not ${what}`, { err: error })
@@ -154,9 +154,6 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
     },
   }
 }
-
-/** Nobody is told that a locked table was left out. */
-const UNHEARD = { notice() {}, parameterStatus() {}, notification() {} }
 
 const EXPECTED: ReadonlySet<string> = new Set(['57014', '57P01', '42P01', '3F000', '3D000'])
 const isExpected = (error: unknown): boolean => error instanceof SqlError && EXPECTED.has(error.code)

@@ -10,7 +10,7 @@ import { nextRow, rowKey, valueStart } from '../../storage/kv/kv.ts'
 import { inDatabase, namesRows, relationSpan } from '../access/keys.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { DatabaseRow, RelationRow } from '../catalog/catalog.ts'
-import { silentSink } from '../routines/silent-sink.ts'
+import { workerSink } from '../routines/silent-sink.ts'
 import { change, nameOf, type RuledServer } from './rules.ts'
 
 const ENTRIES_AT_ONCE = 10_000
@@ -47,7 +47,7 @@ async function rebuild(server: RuledServer, database: DatabaseRow, index: Relati
   const session = server.openWorker(database.oid, 'index rebuilder')
   try {
     // A prepared transaction may hold its table, and nobody could end it meanwhile.
-    await session.query(`SET lock_timeout = 1; REINDEX INDEX ${name}`, silentSink(session))
+    await session.query(`SET lock_timeout = 1; REINDEX INDEX ${name}`, workerSink(session))
     return true
   } catch (error) {
     server.log('error', `could not build index ${name} again, which may miss rows until a REINDEX succeeds`, {

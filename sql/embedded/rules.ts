@@ -17,7 +17,7 @@ import { naturalCollation } from '../catalog/types/collations.ts'
 import { commonCollation, DEFAULT_COLLATION } from '../plan/collation.ts'
 import type { Expression } from '../plan/expression.ts'
 import { some } from '../plan/walk.ts'
-import { silentSink } from '../routines/silent-sink.ts'
+import { workerSink } from '../routines/silent-sink.ts'
 import type { ClientSession } from '../session/client-session.ts'
 import { OID } from '../types/oids.ts'
 import { asksForCollation } from '../types/text/collator.ts'
@@ -116,7 +116,7 @@ async function follow(server: RuledServer, { oid: database, name, rules = 0 }: D
 async function rebuild(server: RuledServer, database: Oid, name: string, index: string): Promise<void> {
   const session = server.openWorker(database, 'index rebuilder')
   try {
-    await session.query(`REINDEX INDEX ${index}`, silentSink(session))
+    await session.query(`REINDEX INDEX ${index}`, workerSink(session))
     server.log('info', `index ${index} was built again: functions in it have been corrected`, { database: name })
   } catch (error) {
     // Such as keys that are now equal: the index stays as it was, and its owner decides.

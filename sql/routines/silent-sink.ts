@@ -22,3 +22,11 @@ export const silentSink = (session: Backend, where = 'an SQL function'): Sink =>
   copyData: () => {},
   copyDone: () => {},
 })
+
+/** For a worker, which has no client: passed on to its session, reports would come back here without end. */
+export const workerSink = (session: Backend): Sink => ({
+  ...silentSink(session),
+  notice() {},
+  parameterStatus() {},
+  notification() {},
+})

@@ -243,7 +243,11 @@ update users set name = name || '!' where mail = 'a@x';
 select string_agg(name, ' ' order by id) as all from users;
 `
   for (const ann of ['Ann', 'Ann!']) {
-    const server = await openFolder(folder)
+    const errors: string[] = []
+    const server = await openFolder(folder, errors)
+    // That of `twice`, and only at the first start.
+    const mention = expect.stringContaining('"users_mail_key"')
+    expect(errors).toEqual(ann === 'Ann' ? [mention, mention] : [])
     for (const [database, byMail, all] of [
       ['staging', `${ann} Bob`, `${ann}! Bob`],
       ['second', `${ann} Bob`, `${ann}! Bob`],

@@ -29,11 +29,12 @@ export async function openMemory(): Promise<Open> {
 }
 
 /** A store on disk, as some release left it. */
-export const openFolder = (path: string): Promise<Open> => openOn(openRocksEngine({ path }), systemClock)
+export const openFolder = (path: string, errors: string[] = []): Promise<Open> =>
+  openOn(openRocksEngine({ path }), systemClock, errors)
 
-async function openOn(engine: Engine, clock: Clock): Promise<Open> {
+async function openOn(engine: Engine, clock: Clock, errors: string[] = []): Promise<Open> {
   const kv = await openKv(engine, { clock, openLog: openLocalLog(engine) })
-  const quiet = { info() {}, warn() {}, error() {} }
+  const quiet = { info() {}, warn() {}, error: (_: object, message: string) => void errors.push(message) }
   return sessionsOf(await openDatabase(kv, { osUser: 'someone', settings: new Map(), log: quiet }))
 }
 
