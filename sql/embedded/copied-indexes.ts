@@ -1,38 +1,54 @@
 /**
- * An earlier release's CREATE DATABASE copied index entries as they were, so that they led to the template's rows. Such indexes
- * are older than their database. At the first start they are built again, since writes through them may have left entries that
- * match no row. Where that cannot be done, as when a unique one has let in equal rows, the entries are turned to the database's own rows.
+ * An earlier release's CREATE DATABASE copied index entries as they were, so that they led to the template's rows, and an UPDATE
+ * through one of them put that row's key into the table's later indexes too. Such tables are older than their database. At the first
+ * start their indexes are built again, since writes may have left entries that match no row. Where that cannot be done, as when a
+ * unique one has let in equal rows, the entries are turned to the database's own rows.
  */
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import { successor } from '../../storage/keys/map.ts'
 import { nextRow, rowKey, valueStart } from '../../storage/kv/kv.ts'
 import { inDatabase, namesRows, relationSpan } from '../access/keys.ts'
-import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
+import { FIRST_USER_OID, NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { DatabaseRow, RelationRow } from '../catalog/catalog.ts'
 import { workerSink } from '../routines/silent-sink.ts'
+import { SqlError } from '../types/error.ts'
 import { change, nameOf, type RuledServer } from './rules.ts'
 
 const ENTRIES_AT_ONCE = 10_000
+
+/** `held`: another transaction has its table. */
+type Outcome = 'built' | 'held' | 'left'
 
 /** Before anybody connects. What fails is tried again at the next start. */
 export async function mendCopiedIndexes(server: RuledServer): Promise<void> {
   for (const database of [...server.catalogs.catalog(NO_DATABASE).databases()]) {
     if (database.hasOwnEntries === true) continue
     const relations = [...server.catalogs.catalog(database.oid).ownAll('relation')]
-    const copied = relations.filter((each) => each.oid < database.oid && namesRows(each))
-    if (copied.length === 0) continue
+    if (!relations.some((each) => each.oid >= FIRST_USER_OID && each.oid < database.oid)) continue
+    const suspects = relations.filter((each) => namesRows(each) && each.index!.table < database.oid)
     const fields = { database: database.name }
     try {
-      for (const index of copied)
-        if (!index.index!.valid || !(await rebuild(server, database, index)))
-          await turnHome(server, database.oid, index)
-      await change(server, NO_DATABASE, (editor) => editor.put('database', { ...database, hasOwnEntries: true }))
-      server.log(
-        'warn',
-        'indexes that an earlier release copied from a template led to its rows, and were mended. Changes that were made through them went to the template: check the rows of both, and REINDEX the template',
-        fields,
-      )
+      let isHeld = false
+      for (const index of suspects) {
+        const outcome = await rebuild(server, database, index)
+        if (outcome !== 'built') await turnHome(server, database.oid, index)
+        isHeld ||= outcome === 'held'
+      }
+      // A prepared transaction may yet commit entries that lead to the template.
+      if (isHeld)
+        server.log(
+          'error',
+          'tables that were copied from a template are locked: end the prepared transactions, then run REINDEX DATABASE',
+          fields,
+        )
+      else await change(server, NO_DATABASE, (editor) => editor.put('database', { ...database, hasOwnEntries: true }))
+      if (suspects.length > 0)
+        server.log(
+          'warn',
+          'indexes that an earlier release copied from a template led to its rows, and were mended. Changes that were made through them went to the template: check the rows of both, and run REINDEX DATABASE in both',
+          fields,
+        )
     } catch (error) {
       server.log('error', 'could not mend the indexes that were copied from a template: run REINDEX DATABASE', {
         ...fields,
@@ -42,19 +58,20 @@ export async function mendCopiedIndexes(server: RuledServer): Promise<void> {
   }
 }
 
-async function rebuild(server: RuledServer, database: DatabaseRow, index: RelationRow): Promise<boolean> {
+async function rebuild(server: RuledServer, database: DatabaseRow, index: RelationRow): Promise<Outcome> {
+  if (!index.index!.valid) return 'left'
   const name = nameOf(server.catalogs.catalog(database.oid), index)
   const session = server.openWorker(database.oid, 'index rebuilder')
   try {
     // A prepared transaction may hold its table, and nobody could end it meanwhile.
     await session.query(`SET lock_timeout = 1; REINDEX INDEX ${name}`, workerSink(session))
-    return true
+    return 'built'
   } catch (error) {
     server.log('error', `could not build index ${name} again, which may miss rows until a REINDEX succeeds`, {
       database: database.name,
       err: error,
     })
-    return false
+    return error instanceof SqlError && error.code === '55P03' ? 'held' : 'left'
   } finally {
     await session.close()
   }

@@ -10,7 +10,7 @@ import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
-import { openFolder, runScript } from './run.ts'
+import { type Open, openFolder, runScript } from './run.ts'
 
 /** Until the test ends. */
 function unpacked(store: string): string {
@@ -262,4 +262,27 @@ select string_agg(name, ' ' order by id) as all from users;
     }
     await server.close()
   }
+})
+
+// Copies of `prod` (users: Ann, Bob, Cy, Di), each of which changed a row that it found by its mail, and so changed it in `prod`.
+// `later` and `dropped` had made an index on the name before; `dropped` has no copied index left. `held` changed Cy's mail in the prepared 'p'.
+test("entries that were written through a copied index lead to their own database's rows", async () => {
+  const folder = unpacked('template-writes')
+  const ask = async (server: Open, database: string, sql: string): Promise<string> => {
+    const session = await server.connect('postgres', database)
+    const text = await runScript(session, `set enable_seqscan = off;\n${sql};\n`)
+    await session.close()
+    return text
+  }
+  const mails = (where: string) => `select string_agg(mail, ' ' order by id) as mails from users where ${where}`
+  let server = await openFolder(folder)
+  onTestFinished(() => server.close())
+  for (const database of ['later', 'dropped']) {
+    expect(await ask(server, database, mails("name in ('Ann', 'Bob')"))).toContain('mails\na@x b@x\n')
+    expect(await ask(server, database, mails("name in ('Anna', 'Bobby', 'Di')"))).toContain('mails\nd@x\n')
+  }
+  expect(await ask(server, 'held', "commit prepared 'p'")).not.toContain('ERROR')
+  await server.close()
+  server = await openFolder(folder)
+  expect(await ask(server, 'held', mails("mail in ('c@x', 'cc@x', 'e@x')"))).toContain('mails\nc@x e@x\n')
 })
