@@ -44,6 +44,7 @@ const REPLACED = {
   'sql/routines/do.ts': 'writing.ts',
   'sql/embedded/autoanalyze.ts': 'writing.ts',
   'sql/embedded/rules.ts': 'writing.ts',
+  'sql/embedded/copied-indexes.ts': 'writing.ts',
   'sql/routines/routines.ts': 'routines.ts',
   'sql/routines/procedures.ts': 'routines.ts',
   'sql/vector/graphs.ts': 'graphs.ts',

@@ -5,3 +5,4 @@ export const registerDo = (): void => {}
 /** A snapshot's rows never change, and no session has left anything in it. */
 export const startAutoanalyze = (): undefined => undefined
 export const followRules = (): void => {}
+export const mendCopiedIndexes = (): void => {}
