@@ -199,12 +199,14 @@ export class Ledger {
       const pairs = "SELECT FROM pg_attribute WHERE attrelid = 'alopex_sync.peers'::regclass AND attname = 'pairs'"
       if ((await sql.query(pairs)).length === 0) await sql.execute(`ALTER TABLE alopex_sync.peers ADD ${PAIRS_COLUMN}`)
     })
-    const [{ version, oid }] = (await this.database.query('SELECT version, tableoid AS oid FROM alopex_sync.node')) as [
-      { version: number; oid: number },
-    ]
+    const [{ version, oid, database }] = (await this.database.query(
+      `SELECT version, node.tableoid AS oid, d.oid AS database FROM alopex_sync.node, pg_catalog.pg_database d
+       WHERE datname OPERATOR(pg_catalog.=) pg_catalog.current_database()`,
+    )) as [{ version: number; oid: number; database: number }]
     if (version > SYNC_VERSION) throw new SyncError('version', `${path} was synced by a later release`)
     this.#oid = oid
-    const home = `${markOf(path)} ${oid}`
+    // A table that is older than its database has come from a template, with its oid.
+    const home = `${markOf(path)} ${oid}${oid < database ? ` in ${database}` : ''}`
     return await this.step(async ({ sql }) => {
       const [node] = await sql.query<Identity & { home: string | null }>(
         'SELECT id, writer, home FROM alopex_sync.node',
