@@ -36,6 +36,7 @@ const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
   'pg_index.indisvalid': { keys: ['indrelid', 'indexrelid'], type: 'bool', apply: invalidateIndexes },
   'pg_attribute.atttypmod': { keys: ['attrelid', 'attnum'], type: 'int4', apply: setLengths },
   'pg_attribute.attidentity': { keys: ['attrelid', 'attnum'], type: 'char', apply: makeIdentities },
+  'pg_database.datistemplate': { keys: ['oid'], type: 'bool', apply: markTemplates },
   'pg_depend.deptype': { keys: ['classid', 'objid', 'refclassid', 'deptype'], type: 'char', apply: bindSequences },
   'pg_enum.enumlabel': { keys: ['enumtypid', 'enumlabel'], type: 'name', apply: renameLabels },
   pg_enum: { keys: ['enumtypid', 'enumlabel'], apply: dropLabels },
@@ -82,6 +83,14 @@ async function edit(ddl: Ddl, node: UpdateStmt & DeleteStmt, others: readonly No
 /** It is set to false to spare a large UPDATE the work, and REINDEX follows: indexes that were kept up give the same in the end. */
 function keepIndexes(ddl: Ddl, rows: readonly Row[]): void {
   if (rows.some(([, isReady]) => isReady === false)) notice(ddl, 'indexes stay ready, and are kept up to date')
+}
+
+/** pg_dump writes this before it drops a template. */
+function markTemplates({ editor }: Ddl, rows: readonly Row[]): void {
+  for (const database of [...editor.databases()]) {
+    const row = rows.find(([oid]) => oid === database.oid)
+    if (row !== undefined) editor.put('database', { ...database, isTemplate: row[1] === true })
+  }
 }
 
 /** Queries read them no longer. Only REINDEX can tell that one is whole again. */

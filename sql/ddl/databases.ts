@@ -8,6 +8,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { databaseSpan, readVarint, sequenceKey } from '../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import { inDatabase, namesRows, relationSpan } from '../access/keys.ts'
+import { holdsTerms } from '../access/methods/methods.ts'
 import { isSystemLocale } from '../catalog/builtin/system-locales.ts'
 import type { DatabaseRow, RelationRow } from '../catalog/catalog.ts'
 import { SUBSCRIPTION_SCHEMA, SUBSCRIPTION_TABLE } from '../catalog/descriptors/subscription-schema.ts'
@@ -186,6 +187,7 @@ export function registerDatabases(): void {
     await lockObject(ddl, `database ${template.oid}`, 'share')
     await requireUnused(ddl, template, `source database "${template.name}" is being accessed by other users`)
     const locale = change.locale ?? template.locale
+    requireFittingLocale(ddl, template, locale)
     const row: DatabaseRow = {
       oid: editor.nextOid(),
       name,
@@ -276,6 +278,35 @@ export function registerDatabases(): void {
     return 'ALTER DATABASE'
   })
 }
+
+/** PostgreSQL lets only template0 give a copy another locale. Here any may, unless what it stores can have been placed or computed by its own. */
+function requireFittingLocale({ session }: Ddl, template: DatabaseRow, locale: DatabaseRow['locale']): void {
+  if (meaningOf(locale) === meaningOf(template.locale)) return
+  const derived = [...session.server.catalogs.catalog(template.oid).ownAll('relation')].find(
+    ({ partitioning, index, columns }) =>
+      partitioning !== undefined ||
+      columns.some(({ generated, dropped }) => generated !== undefined && !dropped) ||
+      (index !== undefined &&
+        (holdsTerms(index.method) ||
+          index.predicate !== undefined ||
+          index.keys.some((key) => key.expression !== undefined))),
+  )
+  if (derived === undefined) return
+  throw sqlError(
+    '22023',
+    `new collation (${locale?.name}) is incompatible with the collation of the template database (${template.locale?.name ?? 'C'})`,
+    {
+      detail: `What "${derived.name}" holds may depend on it.`,
+      hint: 'Use the same collation as in the template database, or use template0 as template.',
+    },
+  )
+}
+
+/** Equal for the spellings of one locale. */
+const meaningOf = (locale: DatabaseRow['locale']): string =>
+  locale === undefined || (locale.provider === 'c' && isByteOrder(locale.name))
+    ? 'C'
+    : `${locale.provider} ${locale.name.toLowerCase().replace('utf-8', 'utf8')}`
 
 /** Rows and index entries under the other database's number, also where an entry names its row; storage ids stay the same. */
 async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {

@@ -6,6 +6,7 @@ const EDITS = [
   'pg_index.indisvalid',
   'pg_attribute.atttypmod',
   'pg_attribute.attidentity',
+  'pg_database.datistemplate',
   'pg_depend.deptype',
   'pg_enum.enumlabel',
   'pg_enum',

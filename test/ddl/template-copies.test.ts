@@ -58,3 +58,27 @@ test('a copy, and the copy of a copy, read and change only their own rows', asyn
     expect(await ask(database, counts)).toEqual([database === 'second' ? '= 2 1' : '= 3 2'])
   }
 })
+
+test("a copy cannot have another locale where rows lie by the template's, and pg_dump can unmark a template", async () => {
+  const server = await openMemory()
+  onTestFinished(() => server.close())
+  const ask = async (database: string, text: string): Promise<string> => {
+    const session = await server.connect('postgres', database)
+    const answer = await runScript(session, `${text};\n`)
+    await session.close()
+    return answer
+  }
+  const copy = (name: string, locale: string) =>
+    ask('postgres', `create database ${name} template alopex locale '${locale}' is_template true`)
+  await ask('alopex', 'create table plain (v text unique)')
+  expect(await copy('harmless', 'en_US.UTF-8')).not.toContain('ERROR')
+  await ask('alopex', 'create table parted (v text primary key) partition by range (v)')
+  expect(await copy('other', 'en_US.UTF-8')).toMatch(/22023.*new collation \(en_US.UTF-8\) is incompatible/)
+  expect(await copy('same', 'POSIX')).not.toContain('ERROR')
+
+  expect(
+    await ask('postgres', "UPDATE pg_catalog.pg_database SET datistemplate = false WHERE datname = 'same'"),
+  ).toContain('UPDATE 1')
+  expect(await ask('postgres', 'drop database same')).not.toContain('ERROR')
+  expect(await ask('postgres', 'drop database harmless')).toContain('42809')
+})
