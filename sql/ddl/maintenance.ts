@@ -88,6 +88,9 @@ export function registerMaintenance(): void {
   })
 
   defineDdl('ClusterStmt', 'CLUSTER', async (ddl, node) => {
+    const rewrites = truth(optionsOf(node.params), 'rewrite')
+    if (rewrites && (node.relation === undefined || (node.indexname ?? '') !== ''))
+      throw sqlError('0A000', 'CLUSTER (REWRITE) without a table, or with USING, is not supported')
     if (node.relation === undefined) {
       preventInBlock(ddl.session, ddl.call, 'CLUSTER')
       return 'CLUSTER'
@@ -97,7 +100,7 @@ export function registerMaintenance(): void {
       requireOwner(ddl, found.owner, 'table', found.name)
     })
     requireNotInUse(ddl, table, 'CLUSTER')
-    if (truth(optionsOf(node.params), 'rewrite')) {
+    if (rewrites) {
       await rewriteRows(ddl, table)
       return 'CLUSTER'
     }
