@@ -146,6 +146,23 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, "select to_regnamespace('alopex_subscription')")).toEqual([[null]])
   })
 
+  test('is dropped although its slot is taken at that very moment', async () => {
+    await ask(publisher, 'create publication bare for table bare')
+    await ask(here, `${create} bare with (copy_data = false)`)
+    await untilAnswer(publisher, 'select active from pg_replication_slots', [[true]])
+    // The first call ends nobody, as if the reader had come right after it.
+    await ask(
+      publisher,
+      `create sequence calls; alter function pg_terminate_backend rename to really_terminate;
+       create function pg_catalog.pg_terminate_backend(int, bigint) returns bool language sql strict
+         return case when nextval('public.calls') > 1 then really_terminate($1, $2) end`,
+    )
+    const undo = 'drop function pg_terminate_backend; alter function really_terminate rename to pg_terminate_backend'
+    onTestFinished(async () => void (await ask(publisher, undo)))
+    await ask(here, 'drop subscription feed')
+    expect(await ask(publisher, SLOTS)).toEqual([])
+  })
+
   test('copies a table that is rewritten before its turn', async () => {
     const tables = 'create table early (n int); create table late (n int)'
     await ask(publisher, `${tables}; insert into late values (1); create publication two for table early, late`)

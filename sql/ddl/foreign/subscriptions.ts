@@ -36,6 +36,7 @@ const FIXED: Readonly<Record<string, boolean>> = {
 }
 /** Making a slot waits for the publisher's open transactions. */
 const PATIENCE = "SET statement_timeout = '60s'"
+const DROP_ATTEMPTS_MAX = 5
 
 export function registerSubscriptions(): void {
   defineDdl('CreateSubscriptionStmt', 'CREATE SUBSCRIPTION', create)
@@ -191,19 +192,25 @@ async function drop(ddl: Ddl, { subname, missing_ok: mayLack }: DropSubscription
   if ((await run(ddl, `SELECT FROM ${SUBSCRIPTIONS}`)).length === 0)
     await run(ddl, `DROP TABLE ${SUBSCRIPTIONS}; DROP SCHEMA ${SUBSCRIPTION_SCHEMA}`)
   if (slot === null) return 'DROP SUBSCRIPTION'
-  const own = `FROM pg_replication_slots WHERE slot_name = ${quoteLiteral(slot)} AND database = current_database()`
   const hint =
     'Use ALTER SUBSCRIPTION ... DISABLE, and ALTER SUBSCRIPTION ... SET (slot_name = NONE), to leave the slot there.'
-  const dropped = await atPublisher(
-    connection,
-    (link) =>
-      link.query(
-        `SELECT pg_terminate_backend(active_pid, 10000) ${own}; SELECT pg_drop_replication_slot(slot_name) ${own}`,
-      ),
-    hint,
-  )
-  if (dropped.rows.length > 0) notice(ddl, `dropped replication slot "${slot}" on publisher`)
+  if (await atPublisher(connection, (link) => dropSlot(link, slot), hint))
+    notice(ddl, `dropped replication slot "${slot}" on publisher`)
   return 'DROP SUBSCRIPTION'
+}
+
+/** False: there was none. A subscriber that is just starting may take the slot after its reader has been looked for. */
+async function dropSlot(link: Link, slot: string): Promise<boolean> {
+  const own = `FROM pg_replication_slots WHERE slot_name = ${quoteLiteral(slot)} AND database = current_database()`
+  const text = `SELECT pg_terminate_backend(active_pid, 10000) ${own}; SELECT pg_drop_replication_slot(slot_name) ${own}`
+  for (let attempt = 1; ; attempt++) {
+    try {
+      return (await link.query(text)).rows.length > 0
+    } catch (error) {
+      const isTaken = error instanceof SqlError && error.code === '55006'
+      if (!isTaken || attempt === DROP_ATTEMPTS_MAX) throw error
+    }
+  }
 }
 
 const missing = (name: string): SqlError => sqlError('42704', `subscription "${name}" does not exist`)
