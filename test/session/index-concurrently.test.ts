@@ -349,6 +349,35 @@ test.each(CONCURRENT)('%s waits for a GRANT that has come in between', async (st
   expect(await db.ask("select has_table_privilege('public', 't', 'select')")).toBe('t\nSELECT 1')
 })
 
+test.each(['read committed', 'repeatable read', 'serializable'])(
+  'a build does not wait for one on another table that is waiting: %s',
+  async (level) => {
+    await db.ask('create table u (v int primary key)')
+    await db.ask('begin; select from u', 'reader')
+    for (const name of ['first', 'second'])
+      await db.ask(`set default_transaction_isolation = '${level}'; set statement_timeout = '20s'`, name)
+    const first = db.ask('reindex table concurrently u', 'first')
+    await untilWaiting(1)
+    expect(await db.ask('create index concurrently on t (v)', 'second')).toBe('CREATE INDEX')
+    await db.ask('commit', 'reader')
+    expect(await first).toBe('REINDEX')
+  },
+)
+
+test("two builds go on where each waits for a statement that waits for the other's table", async () => {
+  await db.ask('create table u (v int); select pg_advisory_lock(1)')
+  const names = ['t', 'u']
+  for (const name of names) await db.ask(`set statement_timeout = '20s'`, name)
+  const locking = names.map((name) =>
+    db.ask(`do $$ begin perform pg_advisory_xact_lock_shared(1); lock ${name} in share mode; end $$`, `${name} locker`),
+  )
+  await untilWaiting(2)
+  const building = names.map((name) => db.ask(`create index concurrently on ${name} (v)`, name))
+  await untilWaiting(4)
+  await db.ask('select pg_advisory_unlock(1)')
+  expect(await Promise.all([...building, ...locking])).toEqual(['CREATE INDEX', 'CREATE INDEX', 'DO', 'DO'])
+})
+
 test.each([...CONCURRENT, 'alter table p detach partition t concurrently'])(
   'lock_timeout ends %s',
   async (statement) => {

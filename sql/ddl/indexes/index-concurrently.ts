@@ -297,28 +297,43 @@ export async function untilLetGo(session: Backend, table: Oid): Promise<void> {
 }
 
 /**
- * Those who wait, by whatever steps, for what this session has locked: a statement that waits for a table takes its snapshot,
- * and its plan, when it has got it.
+ * Those who wait, by whatever steps, for what this session has locked, or for its transaction: a statement that waits for a table
+ * takes its snapshot, and its plan, when it has got it.
  */
 function waitingFor(session: Backend): ReadonlySet<number> {
   const locks = session.kv.locks()
+  const { backends } = session.server
+  // Whoever waits for one that is between two steps passes it over at the next look.
+  const pausing = [...backends.values()].filter(({ awaitedEnd }) => {
+    const awaited = awaitedEnd === undefined ? undefined : backends.get(awaitedEnd)
+    return awaited !== undefined && !(awaited.awaitedEnd !== undefined && isBlank(awaited))
+  })
   const found = new Set([session.pid])
   const blocked = new Set(locks.filter((each) => found.has(each.pid) && each.granted).map((each) => each.target))
   for (let before = 0; before < found.size; ) {
     before = found.size
     for (const { pid, target, granted } of locks) if (!granted && blocked.has(target)) found.add(pid)
+    for (const { pid, awaitedEnd } of pausing) if (found.has(awaitedEnd!)) found.add(pid)
     for (const { pid, target, granted } of locks) if (granted && found.has(pid)) blocked.add(target)
   }
   found.delete(session.pid)
   return found
 }
 
-/** Throws 40P01 when the other waits for this session, and has what it would have to end first. */
+/** Its transaction has written nothing, and keeps no snapshot for later statements. */
+const isBlank = ({ transaction: { txn } }: Backend): boolean =>
+  txn === undefined || (!txn.hasWrites && (txn.isolation === 'read-committed' || !txn.hasBegun))
+
+/**
+ * Whether the other need not be waited for: it waits for this session, or is between two steps of a statement like this one.
+ * Throws 40P01 when it waits for this session, and has what it would have to end first.
+ */
 function standsAside(session: Backend, other: Backend, table: Oid | undefined): boolean {
-  if (!waitingFor(session).has(other.pid)) return false
-  const { txn } = other.transaction
+  const isHeldUp = waitingFor(session).has(other.pid)
+  if (!isHeldUp && other.awaitedEnd === undefined) return false
   const mayWrite = table !== undefined && writersOf(session, table).some(({ pid }) => pid === other.pid)
-  if (txn === undefined || (!mayWrite && !txn.hasWrites && txn.isolation === 'read-committed')) return true
+  if (!mayWrite && isBlank(other)) return true
+  if (!isHeldUp) return false
   throw sqlError('40P01', 'deadlock detected', {
     detail: `Process ${session.pid} waits for the transaction of process ${other.pid}; blocked by process ${other.pid}.\nProcess ${other.pid} waits for a lock of process ${session.pid}; blocked by process ${session.pid}.`,
   })
@@ -337,10 +352,10 @@ async function until(session: Backend, concern: Concern, timed?: () => LockRow[]
   })
   for (const { other, lasts } of awaited) {
     const deadline = lockDeadline(session)
+    session.awaitedEnd = other.pid
     try {
       while (lasts() && !standsAside(session, other, table)) {
         if (performance.now() > deadline && timed?.().some(({ pid }) => pid === other.pid)) throw lockTimedOut()
-        session.awaitedEnd = other.pid
         await nextLook(session)
       }
     } finally {

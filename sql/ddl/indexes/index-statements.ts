@@ -38,7 +38,13 @@ import { optionKind, optionList } from '../tables/options.ts'
 import { shareIndex } from '../tables/partitions.ts'
 import { fillIndex, refillIndex } from '../tables/storage.ts'
 import { lockLabels } from '../types/enum-labels.ts'
-import { buildConcurrently, holdingTable, reindexConcurrently, untilLetGo } from './index-concurrently.ts'
+import {
+  buildConcurrently,
+  holdingTable,
+  nextTransaction,
+  reindexConcurrently,
+  untilLetGo,
+} from './index-concurrently.ts'
 import { asReindexed, bindPredicate, includeColumns, keyOfElement, putIndex } from './index-make.ts'
 import { checkScalar, isVectorMethod } from './index-vector.ts'
 
@@ -173,7 +179,8 @@ async function reindexBeside(ddl: Ddl, tableOid: Oid, indexes: readonly Oid[]): 
       // That of a partitioned table has no entries, and is valid by its parts alone.
       if (index === undefined || current(now, tableOid).partitioning !== undefined) continue
       if (index.index!.clustered) {
-        // It is the table itself.
+        // It is the table itself. No snapshot is kept during the wait: another build would wait for that.
+        await nextTransaction(now)
         await untilLetGo(now.session, tableOid)
         continue
       }
