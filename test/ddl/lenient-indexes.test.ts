@@ -49,3 +49,18 @@ test.each([
   expect(text).toContain('CREATE INDEX')
   expect(text.includes('WARNING:  42P17')).toBe(warns)
 })
+
+test('a drifted entry brings a warning, and one that has stayed does not hold ON CONFLICT for good', async () => {
+  const text = await answer(`create function day(timestamptz) returns date immutable language sql as 'select $1::date';
+    create table t (id int primary key, at timestamptz);
+    create unique index on t (day(at)) where day(at) < '2020-01-05';
+    set timezone = 'UTC';
+    insert into t values (1, '2020-01-01 23:00+00'), (2, '2020-01-04 23:00+00');
+    set timezone = 'Asia/Tokyo';
+    delete from t;
+    insert into t values (3, '2020-01-04') on conflict (day(at)) where day(at) < '2020-01-05' do update set id = 4;
+    reindex table t;
+    insert into t values (3, '2020-01-04');
+`)
+  expect(text).toMatch(/index "t_day_idx" has a row under another value.*DELETE 2.*XX002.*REINDEX.*INSERT 0 1/s)
+})

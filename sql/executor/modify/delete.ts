@@ -19,7 +19,7 @@ import {
 import { Pace, stopOf } from '../pace.ts'
 import { bindPlaces, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
-import { CHANGED, isDone } from './modify-rows.ts'
+import { CHANGED, isDone, pauseFor } from './modify-rows.ts'
 import { type TableWriter, tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { type Again, compileRecheck } from './recheck.ts'
@@ -118,7 +118,7 @@ function* deleted({ env, table, target, returning, recheck, places }: Delete, x:
         if (shown !== CHANGED) {
           isNewest ||= isShown
           let wait = at.delete(key, old, isNewest)
-          for (; wait !== undefined && wait !== CHANGED; wait = at.delete(key, old, isNewest)) yield new Pause(wait)
+          for (; wait !== undefined && wait !== CHANGED; wait = at.delete(key, old, isNewest)) yield pauseFor(wait)
           if (wait === undefined) break
         }
         from = yield* anew(from)

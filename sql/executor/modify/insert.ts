@@ -37,7 +37,7 @@ import { compileAssignments } from './assignments.ts'
 import type { ExclusionRun } from './exclusion.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
-import { CHANGED, changedByTrigger, type IndexRun, outlastAny, type TableRun } from './modify-rows.ts'
+import { CHANGED, changedByTrigger, type IndexRun, outlastAny, pauseFor, type TableRun } from './modify-rows.ts'
 import { beginModification } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
 import { isChanged } from './recheck.ts'
@@ -325,6 +325,13 @@ function conflictRows(insert: Insert, run: TableRun, x: Execution): InsertRows {
   }
 }
 
+/** An entry may lead to no row for a moment, where the two lie on different nodes. */
+const DEAD_ENDS_MAX = 1000
+const deadEnd = ({ name }: RelationRow): SqlError =>
+  sqlError('XX002', `a unique index of table "${name}" has an entry for a row that is not there`, {
+    hint: 'Please REINDEX it.',
+  })
+
 /** ON CONFLICT of one table that holds rows. */
 class Conflicts {
   readonly #run: TableRun
@@ -345,6 +352,8 @@ class Conflicts {
   readonly #strength: LockStrength
   readonly #rules: readonly RuleRow[]
   readonly #named: RelationRow
+  /** How often the proposed row's conflict has led to no row, though nobody was waited for. */
+  #deadEnds = 0
 
   constructor(insert: Insert, run: TableRun, place: Destination | undefined, x: Execution) {
     const { conflict } = insert.plan
@@ -388,6 +397,7 @@ class Conflicts {
       if (row === undefined) continue
       this.#run.prepare(row, 'inserted')
       const key = this.#run.newKey(row)
+      this.#deadEnds = 0
       for (;;) {
         const other = this.#conflicting(row, key)
         if (other instanceof Promise) {
@@ -534,6 +544,7 @@ class Conflicts {
       const conflict = txn.conflict(key)
       if (conflict !== undefined) throw conflict
       txn.unlock(key)
+      if (!(promise instanceof Promise) && ++this.#deadEnds > DEAD_ENDS_MAX) throw deadEnd(this.#run.writer.table)
       return 'gone'
     }
     // Whoever was waited for may have taken the conflicting value from it.
@@ -574,7 +585,7 @@ class Conflicts {
     const work = () => this.#run.update(key, old, next!, true)
     for (let wait = work(); wait !== undefined; wait = work()) {
       invariant(wait !== CHANGED, 'the row is locked')
-      yield new Pause(wait)
+      yield pauseFor(wait)
     }
     this.#run.noteUpserted()
     return next

@@ -16,7 +16,7 @@ import { compileAssignments } from './assignments.ts'
 import { assignedIn, bindPlaces, type Place, type Places, placesOf } from './family.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
-import { CHANGED, changedByTrigger, type TableRun } from './modify-rows.ts'
+import { CHANGED, changedByTrigger, pauseFor, type TableRun } from './modify-rows.ts'
 import { beginModification } from './modify-target.ts'
 import { type Again, compileRecheck } from './recheck.ts'
 
@@ -206,7 +206,7 @@ function* change(
   if (next !== undefined) run.prepare(next, 'updated')
   const work = () => (next === undefined ? run.delete(key, old, isLocked) : run.update(key, old, next, isLocked))
   let wait = work()
-  for (; wait !== undefined && wait !== CHANGED; wait = work()) yield new Pause(wait)
+  for (; wait !== undefined && wait !== CHANGED; wait = work()) yield pauseFor(wait)
   return wait ?? true
 }
 

@@ -22,7 +22,7 @@ import { ancestorsOf, membersOf } from '../../catalog/partitions/partitions.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
-import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
+import { type Execution, type MutableRow, SLICE_OVER } from '../operator.ts'
 import {
   type Child,
   childCheck,
@@ -37,7 +37,7 @@ import {
 } from './foreign-checks.ts'
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
 import { exclusionCheck, isAlone, uniqueCheck } from './late-checks.ts'
-import { CHANGED, changedByTrigger, type NotYet, TableRun } from './modify-rows.ts'
+import { CHANGED, changedByTrigger, type NotYet, pauseFor, TableRun } from './modify-rows.ts'
 import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
@@ -431,7 +431,7 @@ export class ForeignQueue {
         if (next !== undefined) run.prepare(next)
         const work = () =>
           next === undefined ? run.delete(key, from, isNewest) : run.update(key, from, next, isNewest)
-        for (wait = work(); wait !== undefined && wait !== CHANGED; wait = work()) yield new Pause(wait)
+        for (wait = work(); wait !== undefined && wait !== CHANGED; wait = work()) yield pauseFor(wait)
         if (wait === undefined) return
       }
       if (operation === 'delete') strength = 'update'

@@ -29,7 +29,8 @@ import { SqlError, sqlError } from '../../types/error.ts'
 import type { Row, Value } from '../../types/value.ts'
 import type { VectorEntry } from '../../vector/entry.ts'
 import type { TableChange } from '../counters.ts'
-import { type Execution, type MutableRow, Pause } from '../operator.ts'
+import { type Execution, type MutableRow, Pause, SLICE_OVER } from '../operator.ts'
+import { DriftedEntries } from './drifted-entries.ts'
 import { ExclusionRun } from './exclusion.ts'
 import type { ForeignQueue } from './modify-foreign.ts'
 import type { AskPolicies } from './modify-policies.ts'
@@ -45,6 +46,10 @@ export const CHANGED = Symbol('changed')
 
 /** What a change is not done yet for: a lock, or a look at the row's newest version. */
 export type NotYet = Promise<unknown> | typeof CHANGED
+
+/** Is answered like a lock's promise, where a change only lets others have their turn. */
+const GIVING_WAY = Promise.resolve()
+export const pauseFor = (wait: Promise<unknown>): Pause => (wait === GIVING_WAY ? SLICE_OVER : new Pause(wait))
 
 const encoder = createKeyEncoder()
 let keyBytes = Buffer.allocUnsafeSlow(4096)
@@ -98,6 +103,8 @@ export class IndexRun {
   readonly #prefixLength: number
   readonly #source: ((row: Row) => Row) | undefined
   readonly #holds: ((row: Row) => boolean) | undefined
+  /** Where entries drift, from the first `findFormer` on. */
+  #drifted: DriftedEntries | undefined
   /** Whether the last entry is one where equal keys meet. */
   meets = false
   /** The last entry without the row's own key. */
@@ -129,8 +136,11 @@ export class IndexRun {
 
   /** The row's entry; undefined when the index leaves the row out. Sets `meets` and `distinct`; of a vector `value` and `length`. */
   entry(row: Row, rowKey: Key): Key | undefined {
+    return this.holds(row) ? this.#entryIfHeld(row, rowKey) : undefined
+  }
+
+  #entryIfHeld(row: Row, rowKey: Key): Key | undefined {
     const from = this.#columns(row)
-    if (from === undefined) return undefined
     if (this.writer.vector !== undefined) return this.#vectorEntry(this.writer.vector, from, rowKey)
     if (this.meets) return encoder.finish()
     // Ends the last column: a descending one is complemented.
@@ -140,9 +150,29 @@ export class IndexRun {
     return encoder.finish()
   }
 
+  /** Where entries drift, this comes before `formerEntry`, and before anything is changed. False: call again after a pause. */
+  findFormer(table: TableWriter, x: Execution, row: Row, rowKey: Key, isNewest: boolean): boolean {
+    const drifted = (this.#drifted ??= new DriftedEntries(this.writer, table.position, x))
+    const { keys } = this.writer.drifts!
+    let isHeld = true
+    drifted.found = undefined
+    try {
+      isHeld = this.holds(row)
+      // A user's function is not shown a row that is left out.
+      if ((keys && !isHeld) || drifted.lookUp(this.#entryIfHeld(row, rowKey), rowKey) || !keys) return true
+    } catch (error) {
+      // It took the row once: by another definition, or on another search path.
+      const isRefusal = error instanceof SqlError && (ERRORS_OF_VALUES.test(error.code) || error.code.startsWith('42'))
+      if (!isRefusal) throw error
+    }
+    return !isHeld || drifted.find(row, rowKey, isNewest)
+  }
+
   /** The entry of a row that is being changed or deleted. */
   formerEntry(row: Row, rowKey: Key): Key | undefined {
-    return this.#hasRefused(row) ? undefined : this.entry(row, rowKey)
+    if (this.#drifted === undefined) return this.#hasRefused(row) ? undefined : this.entry(row, rowKey)
+    this.meets = this.writer.meets
+    return this.#drifted.found
   }
   formerTermEntries(row: Row, rowKey: Key): ReadonlySet<Key> {
     return this.#hasRefused(row) ? NO_ENTRIES : this.termEntries(row, rowKey)
@@ -193,7 +223,8 @@ export class IndexRun {
    * `entryBytes` has until the next call. Answers how many, 0 when the index leaves the row out.
    */
   writeEntry(row: Row, page: Uint8Array, keyFrom: number, keyEnd: number): number {
-    if (this.#columns(row) === undefined) return 0
+    if (!this.holds(row)) return 0
+    this.#columns(row)
     if (this.meets) return encoder.finishBytes()
     encoder.column(false, false)
     encoder.encodedBytes(page, keyFrom + this.#prefixLength, keyEnd)
@@ -203,9 +234,8 @@ export class IndexRun {
     return encoder.scratch
   }
 
-  /** Encodes the key's columns, sets `meets` and `distinct`; the row they are in, undefined when the index leaves it out. */
-  #columns(row: Row): Row | undefined {
-    if (this.#holds !== undefined && !this.#holds(row)) return undefined
+  /** Encodes the key's columns, sets `meets` and `distinct`; the row they are in. */
+  #columns(row: Row): Row {
     const { space, positions, meets, late, info } = this.writer
     const from = this.#source === undefined ? row : this.#source(row)
     let hasNull = false
@@ -287,12 +317,15 @@ export class TableRun {
   readonly #primaryKey: KeyWriter | undefined
   /** Where an interrupted change goes on: 0 the row, i + 1 index i. */
   #stage = 0
+  /** The index at which `#findFormer` goes on. */
+  #foundUpTo = 0
   /** The lock of a new row's key was waited for: whoever held it may have put the key. */
   #waited = false
   readonly #watched: boolean
   /** By a function in a view's check or a trigger's WHEN: a key that was free may be taken. */
   #isWrittenBehindRows = false
   readonly #excludes: boolean
+  readonly #drifts: boolean
   #exclusions: Map<IndexRun, ExclusionRun> | undefined
   /** The row that is being updated was written by this transaction. */
   #isOwn = false
@@ -310,6 +343,7 @@ export class TableRun {
     this.triggers = triggersOf(writer.table, x, writer.env)
     this.indexes = writer.indexes.map((index) => new IndexRun(index, writer.prefix.length, x))
     this.#excludes = writer.indexes.some(({ exclusion }) => exclusion !== undefined)
+    this.#drifts = writer.indexes.some(({ drifts }) => drifts !== undefined)
     this.#generated = writer.generated.map(({ value }) => value.bind(x))
     this.#checks = writer.checks.map(({ holds }) => holds.bind(x))
     this.#bound = writer.bound?.bind(x)
@@ -616,6 +650,7 @@ export class TableRun {
       if (isNewest) this.#refuseNewLabels(old, row)
       this.#isOwn = this.writer.foreignKeys.length > 0 && this.#hasChanged(key)
       const newKey = primary !== undefined && this.#changes(primary.attributes, old, row) ? this.#primaryKey!(row) : key
+      if (this.#drifts && !this.#findFormer(key, old, newKey === key ? row : undefined, isNewest)) return GIVING_WAY
       if (newKey !== key) {
         const other = this.#claimKey(row, newKey)
         if (other !== undefined) return other
@@ -665,6 +700,18 @@ export class TableRun {
           detail: 'The row has an enum label that was added after the statement began.',
         })
     }
+  }
+
+  /** In the indexes whose entries drift. `row` undefined: all entries go. False: the time slice is over. */
+  #findFormer(key: Key, old: Row, row: Row | undefined, isNewest: boolean): boolean {
+    for (; this.#foundUpTo < this.indexes.length; this.#foundUpTo++) {
+      const index = this.indexes[this.#foundUpTo]!
+      const { drifts, attributes } = index.writer
+      if (drifts === undefined || (row !== undefined && !this.#changes(attributes, old, row))) continue
+      if (!index.findFormer(this.writer, this.#x, old, key, isNewest)) return false
+    }
+    this.#foundUpTo = 0
+    return true
   }
 
   #changes(attributes: ReadonlySet<number>, old: Row, row: Row): boolean {
@@ -727,6 +774,7 @@ export class TableRun {
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
       if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
       if (isNewest) this.#refuseNewLabels(old, undefined)
+      if (this.#drifts && !this.#findFormer(key, old, undefined, isNewest)) return GIVING_WAY
       this.#txn.remove(key)
       this.#stage = 1
     }
@@ -790,7 +838,7 @@ export class TableRun {
       isLocked = true
     }
     let wait = from.delete(key, old, isLocked, true)
-    for (; wait !== undefined && wait !== CHANGED; wait = from.delete(key, old, isLocked, true)) yield new Pause(wait)
+    for (; wait !== undefined && wait !== CHANGED; wait = from.delete(key, old, isLocked, true)) yield pauseFor(wait)
     if (wait === CHANGED) return CHANGED
     this.#txn.noteLeft(key)
     this.#queue.isMoving = true

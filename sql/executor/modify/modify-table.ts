@@ -50,6 +50,8 @@ export interface IndexWriter {
   readonly predicate: Compiled<boolean> | undefined
   /** Attribute numbers whose change may change the entry. */
   readonly attributes: ReadonlySet<number>
+  /** Of an ordered index: whether the same row may come to give other keys, or to be left out (drifted-entries.ts). */
+  readonly drifts: { readonly keys: boolean; readonly predicate: boolean } | undefined
   /** Equal keys meet in one entry. */
   readonly meets: boolean
   /** Unique, but checked at the end of the statement or transaction. */
@@ -238,6 +240,10 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
     ...info.keys.flatMap((key) => (key.column > 0 ? key.column : attributesIn(key.expression!, table))),
     ...(info.predicate === undefined ? [] : attributesIn(info.predicate, table)),
   ])
+  const drifts = {
+    keys: info.keys.some(({ expression }) => expression !== undefined && canBeRedefined(catalog, expression)),
+    predicate: info.predicate !== undefined && mayDrift(catalog, info.predicate),
+  }
   return {
     relation,
     info,
@@ -260,6 +266,7 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
       : undefined,
     predicate: info.predicate && compilePredicate(overRow(info.predicate, table), env),
     attributes,
+    drifts: (drifts.keys || drifts.predicate) && info.valid && terms === undefined && !vector ? drifts : undefined,
     meets: info.unique && info.immediate,
     late: info.unique && !info.immediate,
     vector: vector ? vectorEntry(vectorIndexSpec(catalog, table, relation)) : undefined,
@@ -272,18 +279,15 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
 }
 
 /** By a user's function, type or text search configuration, or by a setting. Any UPDATE brings such a column up to date. */
-function canBeRedefined(catalog: Catalog, e: Expression): boolean {
+const canBeRedefined = (catalog: Catalog, e: Expression): boolean =>
+  mayDrift(catalog, e) || some(e, ({ type }) => type >= FIRST_USER_OID)
+
+/** The same but for types: a condition on an enum's label stays what it is. */
+function mayDrift(catalog: Catalog, e: Expression): boolean {
   const hasOwnSearch = [...catalog.ownAll('search-configuration'), ...catalog.ownAll('search-dictionary')].length > 0
   const isOpen = (fn: Oid): boolean =>
     catalog.own('function', fn) !== undefined || catalog.function(fn)?.volatility !== 'i'
-  return (
-    hasOwnSearch ||
-    some(
-      e,
-      (node) =>
-        node.kind === 'coerce-io' || node.type >= FIRST_USER_OID || ('function' in node && isOpen(node.function)),
-    )
-  )
+  return hasOwnSearch || some(e, (node) => node.kind === 'coerce-io' || ('function' in node && isOpen(node.function)))
 }
 
 function attributesIn(e: Expression, table: RelationRow): number[] {

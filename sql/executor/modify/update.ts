@@ -24,7 +24,7 @@ import { compileAssignments } from './assignments.ts'
 import { assignedIn, bindPlaces, type Place, type Places, placesOf } from './family.ts'
 import { ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
-import { CHANGED, isDone } from './modify-rows.ts'
+import { CHANGED, isDone, pauseFor } from './modify-rows.ts'
 import { tableWriter } from './modify-table.ts'
 import { beginModification, maySeeAgain, type Target, targetRows } from './modify-target.ts'
 import { compileViewChecks, type ViewChecks } from './modify-view.ts'
@@ -157,7 +157,7 @@ function* updated(update: Update, x: Execution): Steps {
             hasOthers ||= at.checksHaveWritten
             let wait = at.update(key, old, next, isNewest)
             for (; wait !== undefined && wait !== CHANGED; wait = at.update(key, old, next, isNewest))
-              yield new Pause(wait)
+              yield pauseFor(wait)
             if (wait === undefined) {
               if (place !== undefined) next = [...place.outside(next), place.table.oid]
               break
