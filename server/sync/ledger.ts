@@ -205,7 +205,7 @@ export class Ledger {
     )) as [{ version: number; oid: number; database: number }]
     if (version > SYNC_VERSION) throw new SyncError('version', `${path} was synced by a later release`)
     this.#oid = oid
-    // A table that is older than its database has come from a template, with its oid.
+    // A table that is older than its database has come from a template, with its oid. sql/ddl/tables/sync-switches.ts reads this text too.
     const home = `${markOf(path)} ${oid}${oid < database ? ` in ${database}` : ''}`
     return await this.step(async ({ sql }) => {
       const [node] = await sql.query<Identity & { home: string | null }>(

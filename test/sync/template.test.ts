@@ -28,5 +28,11 @@ test('a node whose database is put back from a copy catches up, and is heard', a
   await administer('DROP DATABASE alopex', 'ALTER DATABASE kept RENAME TO alopex')
   await visit('UPDATE t SET n = n + 10 WHERE id = 1', async (a) => {
     expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,16 3,1')
+    // Its histories are its own now: a load without triggers is not taken for a restore of data alone.
+    await a.database.execute('DELETE FROM t')
+    await inSync(a)
+    await a.database.execute('ALTER TABLE t DISABLE TRIGGER ALL; INSERT INTO t VALUES (5, 3)')
+    await inSync(a)
+    expect(await b.database.query('TABLE t')).toEqual([{ id: 5, n: 3 }])
   })
 }, 60_000)

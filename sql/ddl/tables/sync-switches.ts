@@ -28,7 +28,8 @@ export async function followSwitch(ddl: Ddl, before: RelationRow, command: Alter
   if (command.subtype === 'AT_DisableTrigAll') {
     const block = `BEGIN
       IF NOT EXISTS (SELECT FROM ONLY ${target}) AND EXISTS (SELECT FROM alopex_sync.rows WHERE table_name = ${name})
-        AND NOT EXISTS (SELECT FROM alopex_sync.node WHERE home = 'cluster' OR split_part(home, ' ', -1) = tableoid::text)
+        AND NOT EXISTS (SELECT FROM alopex_sync.node
+          WHERE home = 'cluster' OR split_part(split_part(home, ' in ', 1), ' ', -1) = tableoid::text)
       THEN ALTER TABLE ${target} DISABLE TRIGGER ${SYNC_TRIGGER}; END IF; END`
     await runAsSync(ddl, `DO ${quoteLiteral(block)}`)
     return
