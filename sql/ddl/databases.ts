@@ -35,10 +35,11 @@ import { changeSettings, dropSettingsIn, requireDatabase } from './privileges/ro
 const me = (ddl: Ddl) => ddl.editor.role(roleOf(ddl))!
 
 interface Options {
-  readonly change: Partial<
-    Pick<DatabaseRow, 'owner' | 'connectionLimit' | 'allowConnections' | 'isTemplate' | 'locale'>
-  >
+  readonly change: Partial<Pick<DatabaseRow, 'owner' | 'connectionLimit' | 'allowConnections' | 'isTemplate'>>
   readonly template: string | undefined
+  readonly provider: 'libc' | 'icu' | undefined
+  readonly collate: string | undefined
+  readonly icu: string | undefined
 }
 
 function textOf(arg: Node | undefined): string {
@@ -116,23 +117,21 @@ function optionsOf(ddl: Ddl, nodes: readonly Node[] | undefined): Options {
         throw sqlError('42601', `option "${defname}" not recognized`)
     }
   }
-  return { change: { ...change, ...localeOf(provider, collate, icu) }, template }
+  return { change, template, provider, collate, icu }
 }
 
-/** Nothing where none was named. */
-function localeOf(
-  provider: 'libc' | 'icu' | undefined,
-  collate: string | undefined,
-  icu: string | undefined,
-): Pick<DatabaseRow, 'locale'> {
-  if (icu !== undefined && provider !== 'icu')
-    throw sqlError('22023', 'ICU locale cannot be specified unless locale provider is ICU')
-  if (provider === 'icu' && icu === undefined) throw sqlError('22023', 'ICU locale must be specified')
-  const name = icu ?? collate
-  if (name === undefined) return {}
-  const locale = { provider: icu === undefined ? 'c' : 'i', name, isDeterministic: true } as const
-  if (icu !== undefined) collatorFor(locale)
-  return { locale }
+/** What is not named is the template's, the provider too. Under ICU the C library's locale orders nothing. */
+function localeOf({ provider, collate, icu }: Options, inherited: DatabaseRow['locale']): DatabaseRow['locale'] {
+  const inheritedIcu = inherited?.provider === 'i' ? inherited.name : undefined
+  if (provider === 'libc' || (provider === undefined && inheritedIcu === undefined)) {
+    if (icu !== undefined) throw sqlError('22023', 'ICU locale cannot be specified unless locale provider is ICU')
+    return collate === undefined ? inherited : { provider: 'c', name: collate, isDeterministic: true }
+  }
+  const name = icu ?? inheritedIcu
+  if (name === undefined) throw sqlError('22023', 'ICU locale must be specified')
+  const locale = { provider: 'i', name, isDeterministic: true } as const
+  collatorFor(locale)
+  return locale
 }
 
 const LEAVING_MS = 5000 // sessions that are just ending are waited for so long, as PostgreSQL does
@@ -173,7 +172,8 @@ export function registerDatabases(): void {
     preventInBlock(ddl.session, ddl.call, 'CREATE DATABASE')
     const { editor, session } = ddl
     const name = node.dbname!
-    const { change, template: templateName } = optionsOf(ddl, node.options)
+    const options = optionsOf(ddl, node.options)
+    const { change, template: templateName } = options
     if (!me(ddl).superuser && !me(ddl).createDatabase) throw sqlError('42501', 'permission denied to create database')
     const owner = change.owner ?? roleOf(ddl)
     if (owner !== roleOf(ddl)) requireMember(ddl, owner)
@@ -182,11 +182,11 @@ export function registerDatabases(): void {
       throw sqlError('3D000', `template database "${templateName ?? 'template1'}" does not exist`)
     if (!template.isTemplate && !ownedBy(editor, roleOf(ddl), template.owner))
       throw sqlError('42501', `permission denied to copy database "${template.name}"`)
+    const locale = localeOf(options, template.locale)
     await lockName(ddl, 'database', { name })
     if (editor.databaseByName(name) !== undefined) throw sqlError('42P04', `database "${name}" already exists`)
     await lockObject(ddl, `database ${template.oid}`, 'share')
     await requireUnused(ddl, template, `source database "${template.name}" is being accessed by other users`)
-    const locale = change.locale ?? template.locale
     requireFittingLocale(ddl, template, locale)
     const row: DatabaseRow = {
       oid: editor.nextOid(),
@@ -306,7 +306,7 @@ function requireFittingLocale({ session }: Ddl, template: DatabaseRow, locale: D
 const meaningOf = (locale: DatabaseRow['locale']): string =>
   locale === undefined || (locale.provider === 'c' && isByteOrder(locale.name))
     ? 'C'
-    : `${locale.provider} ${locale.name.toLowerCase().replace('utf-8', 'utf8')}`
+    : `${locale.provider} ${locale.name.toLowerCase().replace(/\.utf-?8/, '')}`
 
 /** Rows and index entries under the other database's number, also where an entry names its row; storage ids stay the same. */
 async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {

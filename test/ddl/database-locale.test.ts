@@ -1,5 +1,5 @@
 /** A database with a locale of its own orders text by it, through indexes too. */
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { openMemory, runScript } from './run.ts'
 
 test.each([
@@ -34,4 +34,30 @@ select x from t where x = 'Z';
   } finally {
     await server.close()
   }
+})
+
+test("a copy has its template's provider unless one is named, and spellings of a locale are one", async () => {
+  const server = await openMemory()
+  onTestFinished(() => server.close())
+  const admin = await server.connect()
+  const templates = { icu: "locale_provider icu icu_locale 'sv'", libc: "locale 'de_DE.UTF-8'" }
+  for (const [name, options] of Object.entries(templates)) {
+    await runScript(admin, `create database ${name} template template0 ${options};\n`)
+    const session = await server.connect('postgres', name)
+    await runScript(session, 'create table t (v text);\ncreate index on t (lower(v));\n')
+    await session.close()
+  }
+  const copy = (options: string): Promise<string> =>
+    runScript(
+      admin,
+      `drop database if exists copied;
+create database copied template ${options};
+select concat(datlocprovider, '/', daticulocale) from pg_database where datname = 'copied';
+`,
+    )
+  for (const options of ["lc_collate 'C'", "locale 'C'", 'locale_provider icu', "icu_locale 'sv'"])
+    expect(await copy(`icu ${options}`)).toContain('i/sv')
+  for (const options of ["icu icu_locale 'fr'", "icu locale_provider libc locale 'C'", "libc icu_locale 'de'"])
+    expect(await copy(options)).toContain('22023')
+  expect(await copy("libc locale 'de_DE'")).toContain('c/')
 })
