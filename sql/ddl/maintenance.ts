@@ -88,7 +88,7 @@ export function registerMaintenance(): void {
   })
 
   defineDdl('ClusterStmt', 'CLUSTER', async (ddl, node) => {
-    const rewrites = truth(optionsOf(node.params), 'rewrite')
+    const rewrites = asksForRewrite(optionsOf(node.params))
     if (rewrites && (node.relation === undefined || (node.indexname ?? '') !== ''))
       throw sqlError('0A000', 'CLUSTER (REWRITE) without a table, or with USING, is not supported')
     if (node.relation === undefined) {
@@ -127,6 +127,17 @@ export function registerMaintenance(): void {
     // Every commit is durable when it is acknowledged: there is nothing to write.
     return 'CHECKPOINT'
   })
+}
+
+/** A slip must not pass for a plain CLUSTER, which leaves the values of dropped columns where they are. */
+function asksForRewrite(options: ReadonlyMap<string, Node | undefined>): boolean {
+  for (const name of options.keys())
+    if (name !== 'verbose' && name !== 'rewrite') throw sqlError('42601', `unrecognized CLUSTER option "${name}"`)
+  if (truth(options, 'rewrite')) return true
+  const arg = options.get('rewrite')
+  if (arg !== undefined && 'String' in arg && !/^(false|off|no|0)$/i.test(arg.String.sval ?? ''))
+    throw sqlError('42601', 'rewrite requires a Boolean value')
+  return false
 }
 
 async function rewriteRows(ddl: Ddl, table: RelationRow): Promise<void> {
