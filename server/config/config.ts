@@ -218,7 +218,7 @@ interface Source {
 
 /** What was said as a setting and is an option. An option of that name in the same place is stronger. */
 function sorted(options: Raw, settings: SettingsSaid): Source {
-  const optionOf = (name: string) => SAME[name.toLowerCase()]
+  const optionOf = (name: string) => (Object.hasOwn(SAME, name.toLowerCase()) ? SAME[name.toLowerCase()] : undefined)
   const same = [...settings].flatMap(([name, said]) => (optionOf(name) ? [[optionOf(name)!, said] as const] : []))
   return {
     options: new Map<string, Said>([...same, ...options]),
@@ -239,7 +239,7 @@ export const VARIABLES: readonly string[] = [
 ]
 /** Of an option that is one of PostgreSQL's settings. */
 export const variableOfSetting = (name: string): string | undefined =>
-  name in SAME ? variableOf(SAME[name]!) : undefined
+  Object.hasOwn(SAME, name) ? variableOf(SAME[name]!) : undefined
 
 /** Kubernetes tells every container where the services are: one named alopex as ALOPEX_PORT=tcp://10.0.0.7:5432. */
 export const isServiceLink = (name: string, value: string): boolean =>

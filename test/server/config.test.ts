@@ -3,7 +3,8 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, test } from 'vitest'
-import { type Config, hostsOf, readConfig } from '../../server/config/config.ts'
+import { type Config, hostsOf, readConfig, variableOfSetting } from '../../server/config/config.ts'
+import { wrongSettings } from '../../server/config/configuration.ts'
 import { beginLinesWith, createLog } from '../../server/monitoring/log.ts'
 import { coresOfQuota } from '../../server/threads/cores.ts'
 
@@ -132,6 +133,14 @@ describe('errors', () => {
     [['--host', ''], 'there is nothing to listen on'],
   ])('%j', (args, message) => {
     expect(() => read(args)).toThrow(message)
+  })
+  test.each(['constructor', '__proto__'])('%s is no setting', (name) => {
+    for (const args of [
+      ['--config', file(`[settings]\n${name} = 1\n`)],
+      ['-c', `${name}=1`],
+    ])
+      expect(wrongSettings(read(args)).join()).toContain(`unrecognized configuration parameter "${name}"`)
+    expect(variableOfSetting(name)).toBeUndefined()
   })
   test('tables about clusters', () => {
     const text = `[replication]
