@@ -7,9 +7,10 @@ import { spawn } from 'node:child_process'
 import { accessSync, constants, existsSync, openSync, readFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
+import { readIdentity } from '../../server/cluster/members/identity.ts'
 import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
-import { addNode, addressOf, connected, statusOfPrimary } from './replication.ts'
+import { addNode, addressOf, connected, type Status, statusOfPrimary } from './replication.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
@@ -29,7 +30,8 @@ export async function enableReplicas(
   wanted: number,
   say: (line: string) => void,
 ): Promise<void> {
-  const { nodes } = await statusOfPrimary(connection)
+  const status = await statusOfPrimary(connection)
+  const { nodes } = status
   const primary = nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) throw new Error('there is no primary to follow')
   const missing = wanted - nodes.filter((node) => node !== primary && node.state !== 'unreachable').length
@@ -38,12 +40,25 @@ export async function enableReplicas(
   for (let count = 0; count < missing; count++) {
     if (isHere(host)) {
       port = await freePortFrom(port + 1)
+      if (isOfStranger(`data-${port}`, status)) throw noReplicaIn(port)
       await startReplica(connection, primary.address, port, say)
     } else say(await addNode(connection))
   }
 }
 
-/** A folder knows its cluster, whatever `--primary` says. */
+/** A folder knows its cluster, whatever `--primary` says: a server on that of another, or of a removed node, would answer with its rows. */
+function isOfStranger(folder: string, { cluster, nodes }: Status): boolean {
+  const identity = readIdentity(folder)
+  if (identity === undefined) return false
+  return identity.cluster !== cluster || (identity.name !== '' && !nodes.some(({ name }) => name === identity.name))
+}
+
+const noReplicaIn = (port: number): Error =>
+  new Error(
+    `./data-${port} is there already, and is no replica of this server: move it away, or run this in another folder`,
+  )
+
+/** A removed node's name may have gone to another since. */
 async function hasJoined(connection: pg.ClientConfig, port: number): Promise<boolean> {
   for (const began = performance.now(); performance.now() - began < JOINED_MS; ) {
     const { nodes } = await statusOfPrimary(connection)
@@ -99,9 +114,7 @@ async function startReplica(
   }
   if (hadFolder && !(await hasJoined(connection, port))) {
     child.kill()
-    throw new Error(
-      `./data-${port} is there already, and is no replica of this server: move it away, or run this in another folder`,
-    )
+    throw noReplicaIn(port)
   }
   child.unref()
   say(`a replica runs on port ${port}: process ${child.pid}, data in ./data-${port}, log in ./${log}`)

@@ -1,12 +1,12 @@
 /** `replication enable` starts what is missing, and leaves it at that. */
 import { execFile } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePortFrom } from '../../cluster-cli/free-port.ts'
-import { addressOf } from '../../cluster-cli/replication/replication.ts'
+import { addressOf, type Status } from '../../cluster-cli/replication/replication.ts'
 import { connectTo } from '../../server/connect.ts'
 import { makeCertificate } from '../server/fixture.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
@@ -53,7 +53,7 @@ test(
     expect(started).toHaveLength(2)
     expect(await enable(2)).toBe('there are enough already\n')
     expect(await cli('add')).toMatch(/^alopex-server --mode replica --primary 127\.0\.0\.1:\d+ --port \d+\n$/)
-    const status = JSON.parse(await cli('status', '--json')) as { nodes: { role: string; address: string }[] }
+    const status = JSON.parse(await cli('status', '--json')) as Status
     expect(status.nodes.map(({ role }) => role).sort()).toEqual(['primary', 'replica', 'replica'])
     for (const { address } of status.nodes) {
       const asUser = (user: string) =>
@@ -66,6 +66,24 @@ test(
     const port = await freePortFrom(primary.port + 1)
     await (await startAlopex({ folder: join(folder, `data-${port}`), args: ['--mode', 'primary'] })).stop()
     await expect(enable(3)).rejects.toThrow(`./data-${port} is there already`)
+    expect(existsSync(join(folder, `data-${port}.log`))).toBe(false)
+
+    // A member's folder is started again, but not once it was removed.
+    const removed = status.nodes
+      .filter(({ role }) => role === 'replica')
+      .map((node) => ({ ...node, ...addressOf(node.address) }))
+      .reduce((a, b) => (a.port > b.port ? a : b))
+    const end = async (): Promise<void> => {
+      process.kill(started.pop()!, 'SIGKILL')
+      await expect.poll(() => cli('status'), { timeout: LIMIT_MS }).toContain('unreachable')
+    }
+    await end()
+    expect(await enable(2)).toContain(`data in ./data-${removed.port}`)
+    await end()
+    await cli('remove', removed.name)
+    rmSync(join(folder, `data-${removed.port}.log`))
+    await expect(enable(2)).rejects.toThrow(`./data-${removed.port} is there already`)
+    expect(existsSync(join(folder, `data-${removed.port}.log`))).toBe(false)
   },
   LIMIT_MS,
 )
