@@ -12,7 +12,8 @@ export function numbered(text: string, hasValues: boolean): string {
   const parts = [...text.matchAll(QUOTED)]
   const isParameter = hasValues && !parts.some(([part]) => /^\$\d/.test(part))
   let count = 0
+  const gap = (at: number): string => (/[\w$\u0080-\uffff]/.test(text[at] ?? '') ? ' ' : '')
   return text.replaceAll(QUOTED, (part: string, _: unknown, at: number) =>
-    part === '??' ? '?' : part === '?' && isParameter ? `${/\w/.test(text[at - 1] ?? '') ? ' ' : ''}$${++count}` : part,
+    part === '??' ? '?' : part === '?' && isParameter ? `${gap(at - 1)}$${++count}${gap(at + 1)}` : part,
   )
 }

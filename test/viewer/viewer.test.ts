@@ -73,6 +73,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     const db = await Database.open(join(folder, 'data'))
     await db.execute(`
       create role clerk password 'a secret';
+      create table without_columns ();
       create table products (id int primary key, name text, category text, price numeric, tags jsonb, at timestamptz);
       create index on products (category);
       create table documents (id int primary key, embedding vector(4));
@@ -347,6 +348,8 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     const shown = await browser.newPage()
     try {
       await shown.goto(address)
+      await shown.locator('nav button', { hasText: 'without_columns' }).click()
+      await shown.getByText(/^0 rows/).waitFor()
       await shown.locator('nav button', { hasText: 'products' }).click()
       await shown.locator('td', { hasText: 'electronics' }).first().waitFor()
       await shown

@@ -17,11 +17,12 @@ export interface Table {
 }
 
 const TABLES = `
-  select c.oid::regclass::text as name, c.relkind::text as kind, array_agg(a.attname::text order by a.attnum) as columns,
+  select c.oid::regclass::text as name, c.relkind::text as kind,
+    coalesce(array_agg(a.attname::text order by a.attnum) filter (where a.attname is not null), '{}') as columns,
     coalesce(array_agg(a.attname::text order by a.attnum) filter (where format_type(a.atttypid, null) in ('vector', 'halfvec')), '{}') as vectors
-  from pg_class c join pg_namespace n on n.oid = c.relnamespace join pg_attribute a on a.attrelid = c.oid
+  from pg_class c join pg_namespace n on n.oid = c.relnamespace
+    left join pg_attribute a on a.attrelid = c.oid and a.attnum > 0 and not a.attisdropped
   where c.relkind in ('r', 'p', 'v', 'm') and not c.relispartition and n.nspname !~ '^pg_' and n.nspname <> 'information_schema'
-    and a.attnum > 0 and not a.attisdropped
   group by 1, 2 order by 1`
 const KINDS: Readonly<Record<string, string>> = { v: 'view', m: 'materialized' }
 
