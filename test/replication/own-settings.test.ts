@@ -41,3 +41,10 @@ test("a replica's session has one time zone, date style and search path", { time
   await replica.start()
   expect(await ask(replica, 'show timezone')).toEqual([['Asia/Tokyo']])
 })
+
+test("a node joins whatever the database's statement_timeout is", { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('a', '--mode', 'primary')
+  await ask(primary, 'create table t as select 1; alter database postgres set statement_timeout = 1')
+  await untilAnswer(await start('b', '--mode', 'replica', ...following(primary)), 'table t', [[1]])
+})

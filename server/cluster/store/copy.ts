@@ -217,13 +217,15 @@ export async function isPrimary(node: Address, secret: Buffer, isEncrypted: bool
   return role === 'primary'
 }
 
+/** Whatever the database or the role has set. */
+const NO_TIMEOUT = '-c statement_timeout=0'
+
 export const connectAsMember = (
   node: Address,
   secret: Buffer,
   isEncrypted: boolean,
   timeoutMs: number,
-): Promise<pg.Client> =>
-  connect(node, { login: memberLogin(secret), isEncrypted, timeoutMs, options: '-c statement_timeout=0' })
+): Promise<pg.Client> => connect(node, { login: memberLogin(secret), isEncrypted, timeoutMs, options: NO_TIMEOUT })
 
 /** Loaded when there is another node to talk to: a start is quicker without it. */
 const driver = async (): Promise<typeof pg> => (await import('pg')).default
@@ -340,7 +342,7 @@ export async function joinCluster(
     throw new ConfigError(
       'a node of another machine needs a token, which alopex-cli replication add prints, or a certificate with --tls-ca',
     )
-  const way = { login, isEncrypted: host !== undefined, signal, ...(keys && { keys }) }
+  const way = { login, isEncrypted: host !== undefined, signal, options: NO_TIMEOUT, ...(keys && { keys }) }
   const seed = await clientsAddress(named)
   // Only the node that has made a token knows it.
   const primary = typeof proof === 'string' ? seed : await primaryBehind(seed, way)
