@@ -12,6 +12,7 @@ import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 const ALL = [1, 2, 3, 4].map((id) => nodeId(id))
 const members = { ...NO_MEMBERS, voters: new Set(ALL.slice(0, 3)), learners: new Set(ALL.slice(3)) }
 const contacts = new Map(ALL.map((node) => [node, contactBytes({ name: `n${node}`, address: '', port: 0 })]))
+contacts.set(nodeId(5), contactBytes({ name: 'reader', address: '', port: 0, isForReads: true }))
 
 /** Forces the first of those that are left. `index`: where its log ends. */
 function force(...left: readonly { id: number; index: number; isClosed?: true }[]) {
@@ -38,6 +39,10 @@ test('a replica without a vote that has more', async () => {
 
 test('a voter with which a primary can be elected', async () => {
   await expect(force({ id: 2, index: 5 }, { id: 3, index: 5 })).rejects.toThrow('elect a primary by themselves')
+})
+
+test('a read replica is named as one that may have more', async () => {
+  expect((await force({ id: 2, index: 5 })).loss).toContain('may have more: "reader"')
 })
 
 test('a node whose disk is full stands in nobody’s way', async () => {

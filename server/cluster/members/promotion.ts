@@ -219,7 +219,12 @@ export class Promotions {
       asked.length === 0
         ? 'No other node could be asked.'
         : `Nothing newer is on ${asked.map((name) => `"${name}"`).join(', ')}.`
-    const loss = `${this.#possibleLoss} ${compared}`
+    const readers = [...this.#roster.contacts().values()].flatMap(({ name, isForReads }) =>
+      isForReads ? `"${name}"` : [],
+    )
+    const unasked =
+      readers.length === 0 ? '' : ` Read replicas are not asked, and may have more: ${readers.join(', ')}.`
+    const loss = `${this.#possibleLoss} ${compared}${unasked}`
     if (!isForced)
       throw sqlError('55000', 'the primary cannot be reached, and the nodes that are there cannot elect another one', {
         detail: loss,
