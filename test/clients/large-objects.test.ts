@@ -62,6 +62,20 @@ describe.runIf(dumper !== undefined)('large objects', () => {
     ])
   })
 
+  test('a role is not dropped while one in another database is its own, or granted to it', async () => {
+    await psql(server, ['-q'], { input: 'create database other; create role holder; create role guest;' })
+    await psql(server, ['-q'], {
+      database: 'other',
+      input: `select lo_create(5), lo_create(6); alter large object 5 owner to holder;
+        grant select on large object 6 to guest;`,
+    })
+    for (const role of ['holder', 'guest'])
+      expect((await psql(server, ['-c', `drop role ${role}`])).err).toContain('1 object in database other')
+    expect(await psql(server, ['-c', 'drop database other', '-c', 'drop role holder, guest'])).toMatchObject({
+      err: '',
+    })
+  })
+
   // Two thousand million pages, of which three are there.
   test('a long object that is nearly empty is read, cut and removed at once', async () => {
     const { out } = await psql(server, ['-qAt'], {

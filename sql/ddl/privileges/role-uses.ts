@@ -69,6 +69,8 @@ export function roleUses(ddl: Ddl, role: Oid): string[] {
     let count = 0
     for (const kind of DESCRIPTOR_KINDS)
       for (const row of other.ownAll(kind)) if (!isPart(row) && rolesNamedBy(row).includes(role)) count++
+    for (const [, row] of objects(ddl.session.transaction.ensure(), database.oid))
+      if (row.owner === role || has(row.acl)) count++
     if (count > 0) out.push(`${count} object${count === 1 ? '' : 's'} in database ${database.name}`)
   }
   return out
