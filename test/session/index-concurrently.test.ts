@@ -335,18 +335,38 @@ test('event triggers hear of an index that is dropped concurrently', async () =>
 
 const CONCURRENT = ['create index concurrently on t (w)', 'reindex index concurrently i', 'drop index concurrently i']
 
-test.each(CONCURRENT)('%s waits for a GRANT that has come in between', async (statement) => {
-  await db.ask('create index i on t (v)')
-  await db.ask('begin; insert into t values (1)', 'writer')
-  const running = db.ask(statement)
+test.each([...CONCURRENT, 'reindex table concurrently t'])(
+  '%s waits for a GRANT that has come in between',
+  async (statement) => {
+    await db.ask('create index i on t (v)')
+    await db.ask('begin; insert into t values (1)', 'writer')
+    const running = db.ask(statement)
+    await untilWaiting(1)
+    await db.ask('begin; grant select on t to public', 'granter')
+    await db.ask('commit', 'writer')
+    await turn(200)
+    await db.ask('commit', 'granter')
+    expect(await running).toMatch(/INDEX$/)
+    expect(await db.ask(VALID)).not.toContain('|f')
+    expect(await db.ask("select has_table_privilege('public', 't', 'select')")).toBe('t\nSELECT 1')
+  },
+)
+
+test('DETACH CONCURRENTLY waits for a GRANT that has come in between', async () => {
+  await db.ask('create table p (like t) partition by list (id); alter table p attach partition t for values in (1)')
+  await db.ask('begin; insert into p values (1)', 'writer')
+  const running = db.ask('alter table p detach partition t concurrently')
   await untilWaiting(1)
-  await db.ask('begin; grant select on t to public', 'granter')
+  await db.ask('begin; grant select on p, t to public', 'granter')
   await db.ask('commit', 'writer')
   await turn(200)
   await db.ask('commit', 'granter')
-  expect(await running).toMatch(/INDEX$/)
-  expect(await db.ask(VALID)).not.toContain('|f')
-  expect(await db.ask("select has_table_privilege('public', 't', 'select')")).toBe('t\nSELECT 1')
+  expect(await running).toBe('ALTER TABLE')
+  expect(
+    await db.ask(
+      "select relispartition, has_table_privilege('public', oid, 'select') from pg_class where relname = 't'",
+    ),
+  ).toBe('f|t\nSELECT 1')
 })
 
 test.each(['read committed', 'repeatable read', 'serializable'])(

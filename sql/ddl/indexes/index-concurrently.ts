@@ -62,16 +62,20 @@ export async function buildConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid):
 type Step = (ddl: Ddl) => Promise<void> | void
 
 /** The statement has committed: where another transaction is changing the same entries, as GRANT may, only this step begins anew. */
-async function laterStep({ session, call, statement }: Ddl, tableOid: Oid, step: Step): Promise<void> {
+export async function laterStep<T>(
+  { session, call, statement }: Ddl,
+  tableOid: Oid,
+  step: (ddl: Ddl) => Promise<T> | T,
+): Promise<T> {
   for (;;) {
     const ddl = beginDdl(session, call, statement)
     // The last transaction ends after the session has let go of the table.
     await lockRelation(ddl, tableOid, 'share-update-exclusive')
     const before = session.transaction.statementMark()
     try {
-      await step(ddl)
+      const result = await step(ddl)
       await ddl.editor.settled()
-      return
+      return result
     } catch (error) {
       if (!(error instanceof Busy)) throw error
       session.transaction.restart(before)
@@ -107,8 +111,9 @@ async function seen(ddl: Ddl, tableOid: Oid): Promise<void> {
  *     i  storage 7                    i  storage 9                    i  storage 9
  *     i_ccnew  storage 9, not valid   i_ccold  storage 7, not valid
  */
-export async function reindexConcurrently(ddl: Ddl, tableOid: Oid, indexOid: Oid): Promise<void> {
-  const other = putTwin(ddl, tableOid, indexOid)
+export async function reindexConcurrently(begun: Ddl, tableOid: Oid, indexOid: Oid): Promise<void> {
+  // An earlier index may have been committed.
+  const [ddl, other] = await laterStep(begun, tableOid, (step) => [step, putTwin(step, tableOid, indexOid)] as const)
   // An exclusion constraint reads loose entries only.
   const excludes = current(ddl, tableOid).constraints.some(({ type, index }) => type === 'x' && index === indexOid)
   await fillConcurrently(ddl, tableOid, other, !excludes)

@@ -15,8 +15,8 @@ import { detachOf } from '../../catalog/store/view.ts'
 import { sameExpression } from '../../plan/walk.ts'
 import { mayCommitOnItsWay } from '../../session/control.ts'
 import { sqlError } from '../../types/error.ts'
-import { beginDdl, current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
-import { nextTransaction, untilUnseen, untilUnused } from '../indexes/index-concurrently.ts'
+import { current, type Ddl, lockPartitions, lockRelation, update } from '../context.ts'
+import { laterStep, nextTransaction, untilUnseen, untilUnused } from '../indexes/index-concurrently.ts'
 import { detach, requirePartition } from './attach.ts'
 import { append } from './constraint-rows.ts'
 import { checkName, usedColumns } from './constraints.ts'
@@ -47,15 +47,14 @@ export async function detachConcurrently(ddl: Ddl, parent: RelationRow, command:
   })
   await nextTransaction(ddl)
   await untilUnused(ddl.session, parent.oid)
-  const last = beginDdl(ddl.session, ddl.call, ddl.statement)
-  await lockRelation(last, parent.oid, 'share-update-exclusive')
-  await lockRelation(last, child.oid, 'access-exclusive')
-  for (const { table } of last.editor.referencing(parent.oid))
-    if (table.oid !== parent.oid) await lockRelation(last, table.oid, 'access-exclusive')
-  if (last.editor.relation(child.oid)?.detaching !== true)
-    throw sqlError('55000', `partition "${child.name}" was removed concurrently`)
-  await detach(last, current(last, parent.oid), current(last, child.oid))
-  await last.editor.settled()
+  await laterStep(ddl, parent.oid, async (last) => {
+    await lockRelation(last, child.oid, 'access-exclusive')
+    for (const { table } of last.editor.referencing(parent.oid))
+      if (table.oid !== parent.oid) await lockRelation(last, table.oid, 'access-exclusive')
+    if (last.editor.relation(child.oid)?.detaching !== true)
+      throw sqlError('55000', `partition "${child.name}" was removed concurrently`)
+    await detach(last, current(last, parent.oid), current(last, child.oid))
+  })
 }
 
 export async function finalizeDetach(ddl: Ddl, parent: RelationRow, command: AlterTableCmd): Promise<void> {
