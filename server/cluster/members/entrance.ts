@@ -94,8 +94,8 @@ export class Entrance {
     this.#admitted.add(user)
   }
 
-  /** Whether a node came in as this user, and has not joined since. */
+  /** Whether a node came in as this user, and has not joined since. All with a certificate come as one user, also at once. */
   joins(user: string): boolean {
-    return this.#admitted.delete(user)
+    return user === MEMBER ? this.#admitted.has(user) : this.#admitted.delete(user)
   }
 }
