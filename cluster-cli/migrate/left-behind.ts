@@ -47,6 +47,7 @@ const notCarried = (by: string) => ({
     SELECT FROM pg_subscription WHERE subdbid = (SELECT oid FROM pg_database WHERE datname = current_database())`,
   'event triggers': made('pg_event_trigger'),
   'that columns are only inherited (their tables declare them too)': `${COLUMNS} AND relkind = 'r' AND NOT relispartition AND NOT attislocal AND NOT ${IS_MADE_AS_HEIR}`,
+  'that a partition is being detached (it arrives attached)': 'pg_inherits WHERE inhdetachpending',
   'compression methods': `${COLUMNS} AND relkind IN ('r', 'p', 'm') AND attcompression <> ''`,
   'toast parameters': `${RELATIONS} AND reltoastrelid IN (SELECT oid FROM pg_class WHERE relkind = 't' AND reloptions IS NOT NULL)`,
   tablespaces: `${RELATIONS} AND reltablespace <> 0`,

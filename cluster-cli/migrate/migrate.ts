@@ -22,6 +22,8 @@ const RETRY_MS = 1000
 /** Writes are stopped when catching up takes no longer and has ceased to get quicker, or has been tried so often. */
 const NEAR = { ms: 300, rounds: 20 }
 
+const OWN_DATABASES = "pg_database WHERE datname NOT IN ('template0', 'template1')"
+
 export interface Plan {
   readonly goal: 'copy' | 'live' | 'switch'
   /** Without a database: all of them. */
@@ -40,6 +42,7 @@ export interface Plan {
 type Standing = 'ready' | 'arrived' | 'elsewhere'
 
 export async function migrate(plan: Plan): Promise<void> {
+  if (plan.from.database === undefined) await tellStaying(plan)
   const { routes, empty } = await withConnections((connections) => prepare(connections, plan))
   if (routes.length === 0) throw new Error('the source has nothing to move: all its databases are empty')
   const failing = new AbortController()
@@ -81,7 +84,24 @@ export async function undo(from: pg.ClientConfig, say: (line: string) => void): 
 async function databasesOf(connections: Connections, from: pg.ClientConfig): Promise<readonly string[]> {
   if (from.database !== undefined) return [from.database]
   const client = await connections.openSource(from)
-  return await column(client, 'SELECT datname FROM pg_database WHERE datallowconn AND NOT datistemplate ORDER BY oid')
+  return await column(client, `SELECT datname FROM ${OWN_DATABASES} AND datallowconn ORDER BY oid`)
+}
+
+/** Of a whole server: the databases that stay there, and may hold something. */
+async function tellStaying({ from, say }: Plan): Promise<void> {
+  await withConnections(async (connections) => {
+    const client = await connections.openSource(from)
+    for (const name of await column(client, `SELECT datname FROM ${OWN_DATABASES} AND NOT datallowconn ORDER BY oid`))
+      say(`${name}: not carried over: the whole database, which allows no connections`)
+    if ((await column(client, "SELECT 1 FROM pg_database WHERE datname = 'template1' AND datallowconn")).length === 0)
+      return
+    try {
+      if (!(await isEmpty(await connections.openSource({ ...from, database: 'template1' }))))
+        say('template1: not carried over: all that it holds')
+    } catch (error) {
+      say(`template1: not carried over, nor looked into: ${explained(error)}`)
+    }
+  })
 }
 
 /** Makes the roles and databases that the target lacks. Empty databases need no migration. */
@@ -117,11 +137,12 @@ async function prepare(connections: Connections, plan: Plan): Promise<{ routes: 
     if (line !== undefined) plan.say(line)
   const there = await column(target, 'SELECT datname FROM pg_database')
   for (const name of names.filter((each) => !there.includes(each))) {
-    const text = 'SELECT pg_get_userbyid(datdba) FROM pg_database WHERE datname = $1'
+    const text = `SELECT format('OWNER %I IS_TEMPLATE %s CONNECTION LIMIT %s', pg_get_userbyid(datdba), datistemplate::text, datconnlimit)
+      FROM pg_database WHERE datname = $1`
     const oldName = plan.from.database ?? name
-    const [owner] = await column(client, text, [oldName])
+    const [options] = await column(client, text, [oldName])
     const rights = await databaseRights(client, oldName, name)
-    await target.query(`CREATE DATABASE ${quoted(name)} OWNER ${quoted(owner!)}`)
+    await target.query(`CREATE DATABASE ${quoted(name)} ${options}`)
     if (rights.length > 0) await target.query(rights.join(';'))
   }
   return { routes, empty }

@@ -570,3 +570,29 @@ test('a database that gets its first table during a switch is not said to have m
   await move()
   expect(await run(target, 'late', 'table u')).toBe('7\n')
 })
+
+test.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
+  'templates of %s are moved, and what stays of a server is named',
+  { timeout: LIMIT_MS },
+  async (kind) => {
+    const starting = kind === 'alopex' ? startAlopex() : startPostgres({ args: ['-c', 'wal_level=logical'] })
+    const [source, target] = await Promise.all([starting, startAlopex()])
+    onTestFinished(async () => void (await Promise.all([source.dispose(), target.dispose()])))
+    const at = ({ host, port }: TestServer) => ({ host, port, user: 'postgres' })
+    const run = async (server: TestServer, database: string, input: string) =>
+      (await psql(server, ['-qAt'], { database, input })).out
+    await run(source, 'postgres', 'create database model is_template true connection limit 3; create database closed;')
+    for (const name of ['model', 'closed', 'template1']) await run(source, name, 'create table t as select 7')
+    await run(source, 'postgres', 'alter database closed allow_connections false')
+    const said: string[] = []
+    const { signal } = new AbortController()
+    const plan = { from: at(source), to: at(target), address: 'there', isAnew: false, signal }
+    await migrateServer({ ...plan, goal: 'switch', say: (line) => said.push(line) })
+    const kept = "select datistemplate, datconnlimit from pg_database where datname = 'model'"
+    expect(await run(target, 'model', `table t; ${kept}`)).toBe('7\nt|3\n')
+    expect(said.filter((line) => line.includes('not carried'))).toEqual([
+      'closed: not carried over: the whole database, which allows no connections',
+      'template1: not carried over: all that it holds',
+    ])
+  },
+)
