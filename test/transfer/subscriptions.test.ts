@@ -366,6 +366,15 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     ])
   })
 
+  test('names a table that is published later, and whose changes it leaves out', async () => {
+    for (const server of [publisher, here]) await ask(server, 'create table known (n int); create table later (n int)')
+    await subscribe('known')
+    await ask(publisher, 'alter publication known add table later')
+    await ask(publisher, 'insert into later values (1); insert into known values (1)')
+    await untilAnswer(here, 'table known', [[1]])
+    await expect.poll(() => here.said).toMatch(/leaves out the changes of .*later/)
+  })
+
   test('fires triggers for an update that changes nothing', async () => {
     const table = 'create table idle (id int primary key); insert into idle values (1)'
     await ask(publisher, table)

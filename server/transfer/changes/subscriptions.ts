@@ -136,6 +136,8 @@ class Subscriber {
   readonly #revision: string
   readonly #log: Log
   readonly #clients = new Set<pg.Client>()
+  /** Tables of which the log has been told. */
+  readonly #unfollowed = new Set<string>()
   #isStopped = false
   #name = ''
   /** Transactions up to there have failed together. */
@@ -204,6 +206,7 @@ class Subscriber {
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
     const decoder = new Decoder((there) => {
       const table = tableOf(there)
+      if (table === undefined) this.#tellUnfollowed(nameOf(there))
       // A key of which no column is sent may be newer than that list.
       const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
       return table && { ...table, isHalfKeyed }
@@ -221,6 +224,14 @@ class Subscriber {
       this.#singlyUpTo = stream.severalUpTo
       this.#log.debug(`subscription "${name}" tries its transactions one by one: ${error.message}`)
     })
+  }
+
+  #tellUnfollowed(table: string): void {
+    if (this.#unfollowed.has(table)) return
+    this.#unfollowed.add(table)
+    this.#log.warn(
+      `subscription "${this.#name}" leaves out the changes of ${table}, which was not published when it was made`,
+    )
   }
 
   async #apply(here: pg.Client, stream: WalStream, after: Position): Promise<void> {
