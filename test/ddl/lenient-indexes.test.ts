@@ -59,8 +59,9 @@ test('a drifted entry brings a warning, and one that has stayed does not hold ON
     set timezone = 'Asia/Tokyo';
     delete from t;
     insert into t values (3, '2020-01-04') on conflict (day(at)) where day(at) < '2020-01-05' do update set id = 4;
+    insert into t values (3, '2020-01-04') on conflict do nothing;
     reindex table t;
     insert into t values (3, '2020-01-04');
 `)
-  expect(text).toMatch(/index "t_day_idx" has a row under another value.*DELETE 2.*XX002.*REINDEX.*INSERT 0 1/s)
+  expect(text).toMatch(/index "t_day_idx" has a row under another value.*DELETE 2.*XX002.*XX002.*REINDEX.*INSERT 0 1/s)
 })

@@ -327,10 +327,6 @@ function conflictRows(insert: Insert, run: TableRun, x: Execution): InsertRows {
 
 /** An entry may lead to no row for a moment, where the two lie on different nodes. */
 const DEAD_ENDS_MAX = 1000
-const deadEnd = ({ name }: RelationRow): SqlError =>
-  sqlError('XX002', `a unique index of table "${name}" has an entry for a row that is not there`, {
-    hint: 'Please REINDEX it.',
-  })
 
 /** ON CONFLICT of one table that holds rows. */
 class Conflicts {
@@ -410,6 +406,10 @@ class Conflicts {
           break
         }
         if (this.#values === undefined) {
+          if (this.#drifts && this.#x.txn.getNewest(other) === undefined) {
+            this.#noteDeadEnd()
+            continue
+          }
           this.#mustBeVisible(other)
           break
         }
@@ -503,6 +503,18 @@ class Conflicts {
     return found === undefined ? undefined : (found.buffer.latin1Slice(found.start, found.end) as Key)
   }
 
+  get #drifts(): boolean {
+    return this.#indexes.some(({ writer }) => writer.drifts !== undefined)
+  }
+
+  #noteDeadEnd(): void {
+    if (++this.#deadEnds <= DEAD_ENDS_MAX) return
+    const { name } = this.#run.writer.table
+    throw sqlError('XX002', `a unique index of table "${name}" has an entry for a row that is not there`, {
+      hint: 'Please REINDEX it.',
+    })
+  }
+
   /** DO NOTHING because of a row that the transaction may not see is a conflict above READ COMMITTED. */
   #mustBeVisible(key: Key): void {
     const { txn } = this.#x
@@ -544,7 +556,7 @@ class Conflicts {
       const conflict = txn.conflict(key)
       if (conflict !== undefined) throw conflict
       txn.unlock(key)
-      if (!(promise instanceof Promise) && ++this.#deadEnds > DEAD_ENDS_MAX) throw deadEnd(this.#run.writer.table)
+      if (!(promise instanceof Promise)) this.#noteDeadEnd()
       return 'gone'
     }
     // Whoever was waited for may have taken the conflicting value from it.

@@ -286,7 +286,9 @@ const canBeRedefined = (catalog: Catalog, e: Expression): boolean =>
 function mayDrift(catalog: Catalog, e: Expression): boolean {
   const hasOwnSearch = [...catalog.ownAll('search-configuration'), ...catalog.ownAll('search-dictionary')].length > 0
   const isOpen = (fn: Oid): boolean =>
-    catalog.own('function', fn) !== undefined || catalog.function(fn)?.volatility !== 'i'
+    catalog.own('function', fn) !== undefined ||
+    catalog.function(fn)?.volatility !== 'i' ||
+    catalog.function(fn)?.name === 'quote_ident'
   return hasOwnSearch || some(e, (node) => node.kind === 'coerce-io' || ('function' in node && isOpen(node.function)))
 }
 

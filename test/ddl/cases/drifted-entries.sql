@@ -53,3 +53,10 @@ insert into late values (1, 1, '2020-01-01 23:00+00'), (2, 1, '2019-12-31 23:00+
 set timezone = 'Asia/Tokyo';
 delete from late;
 select id from late where k = 1 and day(at) = '2020-01-01';
+-- A function of PostgreSQL's own that reads a setting.
+create table named (k int, name text);
+create index on named (k, quote_ident(name));
+insert into named values (1, 'a');
+set quote_all_identifiers = on;
+delete from named;
+select k from named where k = 1;
