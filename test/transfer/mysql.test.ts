@@ -169,7 +169,7 @@ test('counters go on at AUTO_INCREMENT=n, or behind the rows where those are fur
 })
 
 /** `left` is without the line on collations, which every dump with text gets. */
-async function loadText(dump: string) {
+async function loadText(dump: string | Buffer) {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-mysql-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   writeFileSync(join(folder, 'dump.sql'), dump)
@@ -448,4 +448,73 @@ test.each([
   const { loaded, answer } = await loadText(`CREATE TABLE t (a int); ${rows}`)
   expect(loaded.left).toMatchObject(isCut ? [{ reason: expect.stringContaining('cut off'), isData: true }] : [])
   expect(await answer('t')).toBe('(1)')
+})
+
+const inLatin1 = (dump: string) => loadText(Buffer.from(dump, 'latin1'))
+const LATIN1_NOTICE = expect.stringMatching(/read as latin1.*--default-character-set=utf8mb4/)
+
+test('a dump in latin1 defines its tables in UTF-8, and its bytes are no text', async () => {
+  const { left, answer } = await inLatin1(`/*!40101 SET NAMES latin1 */;
+    /*!40101 SET @saved_cs_client = @@character_set_client */;
+    /*!40101 SET character_set_client = utf8mb4 */;
+    CREATE TABLE \`caf\xc3\xa9\` (t text, e enum('\xc3\xa9'), b blob);
+    /*!40101 SET character_set_client = @saved_cs_client */;
+    INSERT INTO \`caf\xe9\` VALUES ('\xe4\x80','\xe9','\xe9\x80'),('\xc9\x94',NULL,NULL);
+    INSERT INTO \`caf\xe9\` VALUES ('\xc3\xbc',NULL,'\xff');`)
+  expect(left).toEqual([LATIN1_NOTICE])
+  expect(await answer('café')).toBe(String.raw`(ä€,é,"\\xe980")|(É”,,)|(ü,,"\\xff")`)
+})
+
+test('definitions in latin1 keep their defaults', async () => {
+  const { answer } = await inLatin1(`SET NAMES latin1;
+    CREATE TABLE a (n int, t text DEFAULT '\xe9'); INSERT INTO a (n) VALUES (1);
+    CREATE TABLE b (n int, b varbinary(2) DEFAULT '\xe9'); INSERT INTO b (n) VALUES (1);`)
+  expect(await answer('(SELECT * FROM a JOIN b USING (n))')).toBe(String.raw`(1,é,"\\xe9")`)
+})
+
+test.each(['', 'SET NAMES cp1251;', 'SET NAMES utf8mb4;'])('latin1 is not guessed after %j', async (names) => {
+  const { loaded } = await inLatin1(`${names} CREATE TABLE t (a text); INSERT INTO t VALUES ('\xe9');`)
+  expect(loaded.left.at(-1)).toMatchObject({ reason: expect.stringContaining('set=utf8mb4'), isData: true })
+})
+
+test.each(['latin1', 'utf8'] as const)('a dump made with --compatible=ansi, in %s', async (encoding) => {
+  const dump = `DROP TABLE IF EXISTS "a b";
+    CREATE TABLE "a b" ("id" int NOT NULL AUTO_INCREMENT, "q""r" text DEFAULT '"x"', PRIMARY KEY ("id"), CHECK ("id" > 0));
+    LOCK TABLES "a b" WRITE;
+    /*!40000 ALTER TABLE "a b" DISABLE KEYS */;
+    INSERT INTO "a b" ("id", "q""r") VALUES (1,'é \\"y\\"');
+    UNLOCK TABLES;
+    /*!50001 CREATE VIEW "v" AS select "a b"."id" / 2 AS "half","a b"."q""r" AS "said" from "a b" */;`
+  const { db, left } = await loadText(Buffer.from(dump, encoding))
+  expect(left).toEqual([LATIN1_NOTICE])
+  await db.execute('INSERT INTO "a b" DEFAULT VALUES')
+  expect(await db.query('SELECT * FROM v ORDER BY half')).toEqual([
+    { half: '0.5000', said: 'é "y"' },
+    { half: '1.0000', said: '"x"' },
+  ])
+})
+
+test("MariaDB's addresses and invisible columns keep their values", async () => {
+  const id = '123e4567-e89b-12d3-a456-426655440000'
+  const { left, answer } = await loadText(`
+    CREATE TABLE t (u uuid, invisible int INVISIBLE DEFAULT 5, inet4 inet4 DEFAULT '1.2.3.4', \`b c\` INET6 NOT NULL,
+      KEY inet4 (inet4), KEY invisible (invisible));
+    INSERT INTO t (u, invisible, \`b c\`) VALUES ('${id}',7,'::ffff:1.2.3.4');
+    INSERT INTO t VALUES (NULL,'10.0.0.1','::1');`)
+  expect(left).toEqual([expect.stringContaining('t: INVISIBLE of invisible')])
+  expect(await answer('t')).toBe(`(${id},7,1.2.3.4,::ffff:1.2.3.4)|(,5,10.0.0.1,::1)`)
+  expect(await answer('(SELECT family(inet4), family("b c") AS b FROM t LIMIT 1)')).toBe('(4,6)')
+})
+
+test('DISABLE KEYS is needless whatever the name', async () => {
+  const { left } = await loadText('CREATE TABLE `a b` (id int); /*!40000 ALTER TABLE `a b` DISABLE KEYS */;')
+  expect(left).toEqual([])
+})
+
+test("a counter's sequence does not take a table's name", async () => {
+  const { db, left, answer } = await loadText(`CREATE TABLE a (id int AUTO_INCREMENT PRIMARY KEY) AUTO_INCREMENT=7;
+    CREATE TABLE a_id_seq (n int); INSERT INTO a_id_seq VALUES (1);`)
+  expect(left).toEqual([])
+  expect(await answer('a_id_seq')).toBe('(1)')
+  expect(await db.query('INSERT INTO a DEFAULT VALUES RETURNING id')).toEqual([{ id: 7 }])
 })

@@ -13,6 +13,9 @@ export interface Written {
   readonly default: string | undefined
   readonly onUpdate: string | undefined
   readonly check: string | undefined
+  /** MariaDB's INET4 and INET6, which the parser is given as TEXT. */
+  readonly isAddress: boolean
+  readonly isInvisible: boolean
   /** The strings in its first parentheses: the labels of an enum or a set. */
   readonly labels: readonly string[]
 }
@@ -29,6 +32,10 @@ const GENERATED = /\s(?:GENERATED\s+ALWAYS\s+)?AS\s*(\(_*\))(?:\s*(?:STORED|VIRT
 const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\s*\(_*\)|[-+\w.]+)/di
 const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\s*\(_*\))?/di
 const CHECK = /(?:\bCONSTRAINT\s+(?:(`_*`|\w+)\s+)?)?\bCHECK\s*(\(_*\))(\s*NOT ENFORCED)?/di
+/** A column's name, as opposed to the first word of a key. */
+const COLUMN = /^\s*(?!(?:CONSTRAINT|PRIMARY|FOREIGN|UNIQUE|KEY|INDEX|FULLTEXT|SPATIAL)\s)\S+\s+/.source
+const ADDRESS = new RegExp(String.raw`(?<=${COLUMN})(INET[46])\b`, 'di')
+const INVISIBLE = new RegExp(String.raw`(?<=${COLUMN}\S.*\s)(?<!\bREFERENCES\s+)(INVISIBLE)(?!\S)`, 'dis')
 const KEY = /^\s*(?:CONSTRAINT\s+(?:\S+\s+)?)?(?:UNIQUE|KEY|INDEX)\b[^(]*\((_*)\)/di
 
 export function definitionsOf(text: string): Definitions {
@@ -43,10 +50,10 @@ export function definitionsOf(text: string): Definitions {
       left.push(`a key of expressions: ${rest.trim()}`)
       continue
     }
-    const cut = (pattern: RegExp): (string | undefined)[] => {
+    const cut = (pattern: RegExp, instead = ' '): (string | undefined)[] => {
       const [whole, ...groups] = pattern.exec(masked(rest))?.indices ?? []
       const found = groups.map((range) => range && rest.slice(...range))
-      if (whole !== undefined) rest = `${rest.slice(0, whole[0])} ${rest.slice(whole[1])}`
+      if (whole !== undefined) rest = `${rest.slice(0, whole[0])}${instead}${rest.slice(whole[1])}`
       return found
     }
     const [name, check, unenforced] = cut(CHECK)
@@ -54,7 +61,15 @@ export function definitionsOf(text: string): Definitions {
     if (rest.trim() === '') continue
     const list = rest.slice(masked(rest).indexOf('('), masked(rest).indexOf(')'))
     const labels = (list.match(IN_QUOTES) ?? []).map((label) => unescaped(label.slice(1, -1)))
-    written.push({ generated: cut(GENERATED)[0], default: cut(DEFAULT)[0], onUpdate: cut(ON_UPDATE)[0], check, labels })
+    written.push({
+      generated: cut(GENERATED)[0],
+      default: cut(DEFAULT)[0],
+      onUpdate: cut(ON_UPDATE)[0],
+      isAddress: cut(ADDRESS, 'TEXT').length > 0,
+      isInvisible: cut(INVISIBLE).length > 0,
+      check,
+      labels,
+    })
     kept.push(rest)
   }
   const end = /\bPARTITION\s+BY\b/i.exec(masked(text))?.index

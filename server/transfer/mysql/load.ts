@@ -10,14 +10,15 @@ import { headOf } from '../file-bytes.ts'
 import { literal, quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
+import { type UsualStatement, usualStatementsOf } from './dialects.ts'
 import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
 import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
 import { Numbering } from './numbering.ts'
 import { RenamedColumns } from './renamed-columns.ts'
-import { type DumpStatement, IN_QUOTES, statementsOf, uncommented, unquoted, utf8 } from './statements.ts'
+import { DumpSettings } from './settings.ts'
+import { type DumpStatement, isUtf8, opened, uncommented, unquoted, utf8 } from './statements.ts'
 import { addedBy, type MysqlColumn, type MysqlTable, tableOf, typesOf } from './tables.ts'
-import { DumpTimeZone } from './time-zone.ts'
 import { rowsOf } from './values.ts'
 
 export interface LeftOut {
@@ -34,20 +35,17 @@ export interface Loaded {
 
 /** For MySQL's own ends, or done here in another way. */
 const NEEDLESS =
-  /^(?:SET|USE|LOCK|UNLOCK|START TRANSACTION|BEGIN|COMMIT|DROP (?:TABLE|VIEW|DATABASE|TRIGGER|PROCEDURE|FUNCTION|EVENT)|CREATE DATABASE|ALTER DATABASE)\b|^ALTER TABLE\s+\S+\s+(?:DISABLE|ENABLE) KEYS/i
+  /^(?:SET|USE|LOCK|UNLOCK|START TRANSACTION|BEGIN|COMMIT|DROP (?:TABLE|VIEW|DATABASE|TRIGGER|PROCEDURE|FUNCTION|EVENT)|CREATE DATABASE|ALTER DATABASE)\b|^ALTER TABLE\s+(?:`[^`]*`|[^\s`])+\s+(?:DISABLE|ENABLE) KEYS/i
 const INSERT =
   /^(?:INSERT|REPLACE)\s+(?:IGNORE\s+)?INTO\s+(`(?:[^`]|``)+`|[\w$]+)\s*(?:\(((?:`[^`]*`|[^`)])*)\)\s*)?VALUES?\s*/i
 const COUNTER = /^ALTER TABLE\s+(`[^`]+`|\w+)\s+MODIFY\s+(`[^`]+`|\w+)[\s\S]*AUTO_INCREMENT/i
 const ONLY_NEXT_NUMBER = /^ALTER TABLE\s+(?:`[^`]+`|\w+)\s+AUTO_INCREMENT\s*=?\s*\d+\s*;?$/i
 const CHANGES_ROWS = /^(?:INSERT|REPLACE|UPDATE|DELETE|TRUNCATE|LOAD)\b/i
 /** Settings under which MySQL reads strings in another way. */
-const OTHER_STRINGS = /^SET\s+(?:NAMES\s+['"]?(?!utf8|binary)\w+|.*\bNO_BACKSLASH_ESCAPES)/i
+const OTHER_STRINGS = /^SET\s+(?:NAMES\s+['"]?(?!utf8|binary|latin1)\w+|.*\bNO_BACKSLASH_ESCAPES)/i
+const AS_UTF8 = 'dump with --default-character-set=utf8mb4'
+const IN_LATIN1 = `text is read as latin1, except in statements where all of it is valid UTF-8. A dump in latin1 has ? for the characters that latin1 lacks: to keep them, ${AS_UTF8}`
 const bare = (name: string): string => Buffer.from(name.replaceAll('`', ''), 'latin1').toString()
-
-const VERSION_MARK = new RegExp(String.raw`(${IN_QUOTES.source})|/\*M?!\d*\s?|\s*\*/`, 'g')
-/** Statements that only some versions run stand in comments. */
-const opened = (text: string): string =>
-  text.startsWith('/*') ? text.replaceAll(VERSION_MARK, (_, inQuotes?: string) => inQuotes ?? ' ').trim() : text
 
 interface Known {
   readonly table: MysqlTable
@@ -80,10 +78,12 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
   const { tables, added, counters, views, names, renamed } = await schemaOf(path, progress, left)
-  const typeNames = new Set([...tables.keys(), ...views.keys()])
+  const relationNames = new Set([...tables.keys(), ...views.keys()])
+  const typeNames = new Set(relationNames)
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
-    const made = await create(await withEnums({ table, line }, typeNames, attempt), counters, attempt, compute)
+    const known = await withEnums({ table, line }, typeNames, attempt)
+    const made = await create(known, counters, relationNames, attempt, compute)
     if (made === undefined) tables.delete(table.name)
     else tables.set(table.name, { table: made, line, zoneSetting })
   }
@@ -100,25 +100,28 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   progress.begin('rows', size)
   let rows = 0
   const numbering = new Numbering(client, counters)
-  const zone = new DumpTimeZone()
-  for await (const statement of statementsOf(path, (bytes) => progress.add(bytes))) {
+  const settings = new DumpSettings()
+  for await (const statement of usualStatementsOf(path, (bytes) => progress.add(bytes))) {
     const found = INSERT.exec(statement.text)
     if (found === null) {
-      zone.follow(opened(statement.text))
+      settings.follow(opened(statement.text))
       numbering.follow(opened(statement.text))
       continue
     }
+    if (statement.mayBeLatin1 && !remarks.has(IN_LATIN1)) remarks.set(IN_LATIN1, statement.line)
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables, renamed, zone, numbering, (remark) => {
+      rows += await insert(client, statement, found, tables, renamed, settings, numbering, (remark) => {
         if (!remarks.has(remark)) remarks.set(remark, statement.line)
       })
       await client.query('RELEASE alopex_dump')
     } catch (error) {
       await client.query('ROLLBACK TO alopex_dump')
+      const { message } = error as Error
+      const advice = /^invalid byte sequence.*: 0x(?!00)/.test(message) ? `; ${AS_UTF8}` : ''
       left.push({
         line: statement.line,
-        reason: `rows of ${bare(found[1]!)}: ${(error as Error).message}`,
+        reason: `rows of ${bare(found[1]!)}: ${message}${advice}`,
         isData: true,
       })
     }
@@ -228,6 +231,7 @@ async function withEnums({ table, line }: Known, taken: Set<string>, attempt: At
 async function create(
   { table, line }: Known,
   counters: ReadonlySet<string>,
+  relationNames: ReadonlySet<string>,
   attempt: Attempt,
   compute: Compute,
 ): Promise<MysqlTable | undefined> {
@@ -236,7 +240,7 @@ async function create(
   const columns = [...table.columns]
   const definitions = columns.map(
     ({ name, type }) =>
-      `${quoted(name)} ${type}${counters.has(`${table.name}.${name}`) ? ' GENERATED BY DEFAULT AS IDENTITY' : ''}`,
+      `${quoted(name)} ${type}${counters.has(`${table.name}.${name}`) ? identity(`${table.name}_${name}_seq`, relationNames) : ''}`,
   )
   for (const [i, column] of table.columns.entries()) {
     const { name, type, generated } = column
@@ -265,9 +269,15 @@ async function create(
   return { ...table, columns }
 }
 
+/** The server avoids only the names of relations that are there already. It adds the same 1, and shortens a name that has no room for it. */
+function identity(sequence: string, taken: ReadonlySet<string>): string {
+  const isTaken = taken.has(sequence) && Buffer.byteLength(sequence) < 63
+  return ` GENERATED BY DEFAULT AS IDENTITY${isTaken ? ` (SEQUENCE NAME ${quoted(freeName(`${sequence}1`, taken))})` : ''}`
+}
+
 async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   // Defaults of TIMESTAMP columns are in the dump's zone too.
-  const zone = new DumpTimeZone()
+  const settings = new DumpSettings()
   const tables = new Map<string, Known & { readonly zoneSetting: string }>()
   const added: Known[] = []
   const counters = new Set<string>()
@@ -277,7 +287,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   // mysqldump locks each table around its rows.
   let lockLine: number | undefined
   let unfinishedLine: number | undefined
-  for await (const { text, line } of statementsOf(path, (bytes) => progress.add(bytes))) {
+  for await (const { text, line } of usualStatementsOf(path, (bytes) => progress.add(bytes))) {
     const statement = renamed.rewrite(opened(text), line)
     for (const name of names.follow(statement, line)) {
       tables.delete(name)
@@ -292,7 +302,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
     else if (/^UNLOCK\b/i.test(statement)) lockLine = undefined
     if (OTHER_STRINGS.test(statement))
       left.push({ line, reason: `${statement.slice(0, 60)}: strings are read as UTF-8, with backslash escapes` })
-    zone.follow(statement)
+    settings.follow(statement)
     if (statement === '' || NEEDLESS.test(statement) || names.deletesNothing(statement)) continue
     if (ONLY_NEXT_NUMBER.test(statement)) continue
     try {
@@ -301,7 +311,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       const view = /^CREATE\b(?:(?!\bAS\b)[\s\S])*?\bVIEW\s+(`[^`]+`|\w+)\s+AS\s+([\s\S]*)$/i.exec(statement)
       if (/^CREATE TABLE\b/i.test(statement)) {
         const table = tableOf(statement)
-        if (!tables.has(table.name)) tables.set(table.name, { table, line, zoneSetting: zone.setting })
+        if (!tables.has(table.name)) tables.set(table.name, { table, line, zoneSetting: settings.zoneSetting })
       } else if (counter !== null) counters.add(`${bare(counter[1]!)}.${bare(counter[2]!)}`)
       else if (more !== undefined) {
         added.push({ table: more, line })
@@ -331,24 +341,27 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
 
 async function insert(
   client: pg.ClientBase,
-  { text }: DumpStatement,
+  { text, mayBeLatin1 }: UsualStatement,
   [head, name, list]: RegExpExecArray,
   tables: ReadonlyMap<string, Known>,
   renamed: RenamedColumns,
-  zone: DumpTimeZone,
+  settings: DumpSettings,
   numbering: Numbering,
   tell: (remark: string) => void,
 ): Promise<number> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
   const columns =
-    list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ?? table.columns
+    list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ??
+    table.columns.filter(({ isInvisible }) => !isInvisible)
   await numbering.beforeRows(table, columns)
   const into = columns.filter((column) => column.isLeftOut !== true).map((column) => quoted(column.name))
-  if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, zone.setting)
+  if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, settings.zoneSetting)
+  const isLatin1 = mayBeLatin1 && !isUtf8(text) && !areUtf8(rowsOf(text, head.length, columns, () => {}))
+  const given = isLatin1 ? columns.map((column) => ({ ...column, isLatin1 })) : columns
   function* pieces(): Generator<Buffer> {
     let piece = ''
-    for (const row of rowsOf(text, head.length, columns, (remark) => tell(`${table!.name}: ${remark}`))) {
+    for (const row of rowsOf(text, head.length, given, (remark) => tell(`${table!.name}: ${remark}`))) {
       piece += row
       if (piece.length < 1 << 16) continue
       yield Buffer.from(piece, 'latin1')
@@ -357,6 +370,12 @@ async function insert(
     yield Buffer.from(piece, 'latin1')
   }
   return await copyIn(client, `COPY ${quoted(table.name)} (${into.join(', ')}) FROM STDIN`, pieces())
+}
+
+/** Bytes are in hex there, so only text counts. */
+function areUtf8(rows: Iterable<string>): boolean {
+  for (const row of rows) if (!isUtf8(row)) return false
+  return true
 }
 
 /** MySQL does not tell capitals from small letters there. */

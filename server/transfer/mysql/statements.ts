@@ -2,6 +2,7 @@
  * Cuts a dump of MySQL or MariaDB into statements. Each character of the text is a byte of the file: what is text and what is not
  * only the columns' types tell.
  */
+import buffer from 'node:buffer'
 import { bytesOf } from '../file-bytes.ts'
 
 export interface DumpStatement {
@@ -14,9 +15,20 @@ export const IN_QUOTES = /'(?:[^'\\]|\\[\s\S]|'')*'|"(?:[^"\\]|\\[\s\S]|"")*"|`(
 const COMMENT = new RegExp(String.raw`(${IN_QUOTES.source})|/\*[\s\S]*?\*/|(?:--(?=\s)|#).*`, 'g')
 
 export const utf8 = (text: string): string => Buffer.from(text, 'latin1').toString()
+export const isUtf8 = (text: string): boolean => buffer.isUtf8(Buffer.from(text, 'latin1'))
+/** MySQL's latin1 is windows-1252, which Node 20 only decodes rightly as a stream. */
+const LATIN1 = new TextDecoder('windows-1252')
+/** The same text in the bytes of UTF-8. */
+export const fromLatin1 = (text: string): string =>
+  Buffer.from(LATIN1.decode(Buffer.from(text, 'latin1'), { stream: true })).toString('latin1')
 export const unquoted = (name: string): string =>
   name.startsWith('`') ? name.slice(1, -1).replaceAll('``', '`') : name
 export const uncommented = (text: string): string => text.replaceAll(COMMENT, (_, inQuotes?: string) => inQuotes ?? ' ')
+
+const VERSION_MARK = new RegExp(String.raw`(${IN_QUOTES.source})|/\*M?!\d*\s?|\s*\*/`, 'g')
+/** Statements that only some versions run stand in comments. */
+export const opened = (text: string): string =>
+  text.startsWith('/*') ? text.replaceAll(VERSION_MARK, (_, inQuotes?: string) => inQuotes ?? ' ').trim() : text
 
 const PIECE_BYTES = 4 << 20
 const DELIMITER_LINE = /^\s*DELIMITER\s+(\S+)[^\n]*(?:\n|$)/i

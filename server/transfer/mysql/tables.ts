@@ -59,6 +59,8 @@ export interface MysqlColumn extends ValueColumn {
   readonly type: string
   readonly isNotNull: boolean
   readonly isCounter: boolean
+  /** An INSERT without a list of columns has no value for it. */
+  readonly isInvisible: boolean
   /** A constant or the current time, in our SQL. */
   readonly default?: string
   /** Any other default. This and `generated` are as MySQL writes them. */
@@ -174,9 +176,18 @@ function columnOf(table: string, definition: ColumnTree, written: Written, left:
     left.push(`the rounding of ${name} to ${scale} decimals`)
   if (definition.reference_definition) left.push(`REFERENCES of ${name}`)
   if (definition.check || (isJson(written) && column.type !== 'jsonb')) left.push(`a check of ${name}`)
-  const { generated } = written
+  const { generated, isInvisible } = written
+  if (isInvisible)
+    left.push(`INVISIBLE of ${name}: SELECT * shows it, and an INSERT without a list of columns fills it`)
   const isNotNull = definition.nullable?.value === 'not null' && generated === undefined
-  return { ...column, isNotNull, isCounter, generated, ...defaultOf(written.default ?? 'NULL', column, left) }
+  return {
+    ...column,
+    isNotNull,
+    isCounter,
+    isInvisible,
+    generated,
+    ...defaultOf(written.default ?? 'NULL', column, left),
+  }
 }
 
 function defaultOf(
@@ -208,6 +219,7 @@ function typeOf(
   const isUnsigned = (suffix ?? []).some((word) => /unsigned|zerofill/i.test(word))
   const plain = (type: string) => ({ type, kind: 'plain' as const })
   const number = (type: string) => ({ type, kind: 'number' as const })
+  if (written.isAddress) return plain('inet')
   switch (dataType.toUpperCase()) {
     case 'TINYINT':
       return length === 1 ? { type: 'smallint', kind: 'boolean' } : number('smallint')

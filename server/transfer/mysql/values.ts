@@ -4,7 +4,7 @@
  *     (1,'it\'s',NULL,_binary '\0'),(2,…)  →  1⇥it's⇥\N⇥\\x00⏎ …
  */
 import { ConfigError } from '../../config/config.ts'
-import { endOfQuoted } from './statements.ts'
+import { endOfQuoted, fromLatin1 } from './statements.ts'
 
 export type ValueKind =
   | 'plain'
@@ -27,6 +27,8 @@ export interface ValueColumn {
   readonly labels?: readonly string[]
   /** The server reckons it. */
   readonly isLeftOut?: boolean
+  /** The strings that are given for it are in latin1, unless it holds bytes or bits. */
+  readonly isLatin1?: boolean
 }
 
 const UNESCAPED: Readonly<Record<string, string>> = { 0: '\0', n: '\n', r: '\r', t: '\t', b: '\b', Z: '\x1a' }
@@ -87,6 +89,7 @@ export function literalAt(
   else {
     end = endOfQuoted(text, end - 1)
     given = unescaped(text.slice(LITERAL.lastIndex, end - 1))
+    if (column.isLatin1 === true && column.kind !== 'bytes' && column.kind !== 'bits') given = fromLatin1(given)
   }
   return { value: inputOf(given, column, tell), end }
 }
