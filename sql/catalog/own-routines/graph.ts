@@ -80,6 +80,9 @@ export const GRAPH_WALK: BuiltinFunction = {
   plpgsql: `
 DECLARE
   callers_scans text := pg_catalog.current_setting('enable_seqscan');
+  callers_dates text := pg_catalog.current_setting('DateStyle');
+  callers_digits text := pg_catalog.current_setting('extra_float_digits');
+  is_lossy boolean;
   node_type text;
   has_one_spelling boolean;
   is_known boolean;
@@ -110,6 +113,10 @@ BEGIN
     SELECT FROM pg_catalog.pg_attribute a WHERE a.attrelid = edges AND a.attname IN (source_column, target_column)
       AND a.attcollation NOT IN (0, ${DEFAULT_COLLATION})
       AND NOT (SELECT c.collisdeterministic FROM pg_catalog.pg_collation c WHERE c.oid = a.attcollation));
+  -- Nodes are kept as texts: these must neither lose digits, nor name a zone by letters that several have.
+  is_lossy := NOT has_one_spelling AND node_type NOT IN ('date', 'timestamp without time zone')
+    AND (callers_dates NOT LIKE 'ISO%' OR callers_digits::integer < 1);
+  IF is_lossy THEN PERFORM pg_catalog.set_config('DateStyle', 'ISO', true), pg_catalog.set_config('extra_float_digits', '1', true); END IF;
   EXECUTE pg_catalog.format('SELECT $1::%s::text', node_type) INTO node USING start;
   -- A scan of the whole table would need all of its ranges.
   IF pg_catalog.alopex_is_distributed() THEN PERFORM pg_catalog.set_config('enable_seqscan', 'off', true); END IF;
@@ -186,5 +193,8 @@ BEGIN
     RETURN NEXT;
   END IF;
   IF pg_catalog.alopex_is_distributed() THEN PERFORM pg_catalog.set_config('enable_seqscan', callers_scans, true); END IF;
+  IF is_lossy THEN
+    PERFORM pg_catalog.set_config('DateStyle', callers_dates, true), pg_catalog.set_config('extra_float_digits', callers_digits, true);
+  END IF;
 END`,
 }

@@ -114,6 +114,8 @@ export function cutAt(
   const columns = keys.slice(0, values.length).map((key) => keyColumn(key, catalog))
   const row = values.map((value, i) => {
     if (value === null) throw sqlError('22004', 'the key of a range must not be null')
+    // The session's text may lose digits, or name a zone ambiguously.
+    if (catalog.baseType(call.argTypes[i + 1]!) === catalog.baseType(keys[i]!.type)) return value
     return columns[i]!.type.input(catalog.type(call.argTypes[i + 1]!).output(value, typeContext), -1, typeContext)
   })
   const key = keyWriter(rowPrefix(session.databaseOid, table), columns, [...row.keys()])(row)
