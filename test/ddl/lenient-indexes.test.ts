@@ -65,3 +65,18 @@ test('a drifted entry brings a warning, and one that has stayed does not hold ON
 `)
   expect(text).toMatch(/index "t_day_idx" has a row under another value.*DELETE 2.*XX002.*XX002.*REINDEX.*INSERT 0 1/s)
 })
+
+test('rows that a drifted condition has come to take are searched for once, also behind a trigger', async () => {
+  const text = await answer(`create function day(timestamptz) returns date immutable language sql as 'select $1::date';
+    create function pass() returns trigger language plpgsql as 'begin return old; end';
+    create table t (id int primary key, at timestamptz);
+    create index on t (day(at)) where day(at) > '2020-01-01';
+    create trigger pass before delete on t for each row execute function pass();
+    set timezone = 'UTC';
+    insert into t select i, timestamptz '2020-01-01 23:00' + i % 2 * interval '9 days' from generate_series(1, 20000) i;
+    set timezone = 'Asia/Tokyo';
+    set statement_timeout = '20s';
+    delete from t where id % 2 = 0;
+`)
+  expect(text).toContain('DELETE 10000')
+})

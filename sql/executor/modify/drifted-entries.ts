@@ -4,9 +4,9 @@
  * deleted row back, and lead an UPDATE to a row that it does not mean. So in such an index the entry is looked up first, and where
  * it is not, searched for among those with the same leading columns.
  */
-import type { Key } from '../../../storage/keys/brand.ts'
+import type { Key, Timestamp } from '../../../storage/keys/brand.ts'
 import { prefixSpan } from '../../../storage/keys/map.ts'
-import { PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
+import { OWN_WRITE, PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
 import { type KeyWriter, keyWriter } from '../../access/keys.ts'
 import type { Row } from '../../types/value.ts'
 import type { Execution } from '../operator.ts'
@@ -16,7 +16,14 @@ const PAGE_ENTRIES = 1024
 /** A statement that changes many rows notes the entries that its searches pass: so many at most. */
 const NOTED_MAX = 1_000_000
 
+/** How far others had committed, and the transaction itself had written. */
+interface Moment {
+  readonly newest: Timestamp
+  readonly written: number
+}
+
 interface Search {
+  readonly began: Moment
   readonly rowKey: Key
   readonly prefix: Key
   /** What is still to be read. */
@@ -34,8 +41,8 @@ export class DriftedEntries {
   #searches = 0
   /** By the key of their row. */
   readonly #noted = new Map<Key, Key>()
-  /** The leading columns of which all entries are noted. */
-  readonly #wholly = new Set<Key>()
+  /** The leading columns of which all entries are noted, and since when. */
+  readonly #wholly = new Map<Key, Moment>()
 
   /** `position`: where each attribute stands in a row. */
   constructor({ relation, info, space }: IndexWriter, position: readonly number[], x: Execution) {
@@ -54,18 +61,27 @@ export class DriftedEntries {
     return isOwn
   }
 
-  /** Of a row that is locked. False: the time slice is over, and the next call goes on. `isNewest`: it may be younger than the statement. */
-  find(row: Row, rowKey: Key, isNewest: boolean): boolean {
+  /** Of a row that is locked. False: the time slice is over, and the next call goes on. */
+  find(row: Row, rowKey: Key): boolean {
     if (this.#search?.rowKey !== rowKey) {
-      const noted = this.#noted.get(rowKey)
       const prefix = this.#leadingColumns(row)
-      if (this.lookUp(noted, rowKey) || (noted === undefined && !isNewest && this.#wholly.has(prefix))) return true
+      if (this.lookUp(this.#noted.get(rowKey), rowKey) || this.#wouldBeNoted(rowKey, prefix)) return true
       if (this.#searches++ === 0) this.#warn()
-      this.#search = { rowKey, prefix, rest: prefixSpan(prefix) }
+      const { newest, written } = this.#x.txn
+      this.#search = { began: { newest, written }, rowKey, prefix, rest: prefixSpan(prefix) }
     }
     if (!this.#goOn(this.#search)) return false
     this.#search = undefined
     return true
+  }
+
+  /** Whether the row is as it was when all entries like its own were noted. */
+  #wouldBeNoted(rowKey: Key, prefix: Key): boolean {
+    const { txn } = this.#x
+    const since = this.#wholly.get(prefix)
+    if (since === undefined || txn.hasWrittenSince(rowKey, since.written)) return false
+    const { timestamp } = txn.getNewest(rowKey)!
+    return timestamp === OWN_WRITE || timestamp <= since.newest
   }
 
   #goOn(search: Search): boolean {
@@ -90,7 +106,7 @@ export class DriftedEntries {
     } finally {
       scanner.close()
     }
-    if (this.#searches > 1 && this.#noted.size < NOTED_MAX) this.#wholly.add(search.prefix)
+    if (this.#searches > 1 && this.#noted.size < NOTED_MAX) this.#wholly.set(search.prefix, search.began)
     this.lookUp(this.#noted.get(search.rowKey), search.rowKey)
     return true
   }

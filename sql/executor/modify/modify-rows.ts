@@ -151,7 +151,7 @@ export class IndexRun {
   }
 
   /** Where entries drift, this comes before `formerEntry`, and before anything is changed. False: call again after a pause. */
-  findFormer(table: TableWriter, x: Execution, row: Row, rowKey: Key, isNewest: boolean): boolean {
+  findFormer(table: TableWriter, x: Execution, row: Row, rowKey: Key): boolean {
     const drifted = (this.#drifted ??= new DriftedEntries(this.writer, table.position, x))
     const { keys } = this.writer.drifts!
     let isHeld = true
@@ -165,7 +165,7 @@ export class IndexRun {
       const isRefusal = error instanceof SqlError && (ERRORS_OF_VALUES.test(error.code) || error.code.startsWith('42'))
       if (!isRefusal) throw error
     }
-    return !isHeld || drifted.find(row, rowKey, isNewest)
+    return !isHeld || drifted.find(row, rowKey)
   }
 
   /** The entry of a row that is being changed or deleted. */
@@ -650,7 +650,7 @@ export class TableRun {
       if (isNewest) this.#refuseNewLabels(old, row)
       this.#isOwn = this.writer.foreignKeys.length > 0 && this.#hasChanged(key)
       const newKey = primary !== undefined && this.#changes(primary.attributes, old, row) ? this.#primaryKey!(row) : key
-      if (this.#drifts && !this.#findFormer(key, old, newKey === key ? row : undefined, isNewest)) return GIVING_WAY
+      if (this.#drifts && !this.#findFormer(key, old, newKey === key ? row : undefined)) return GIVING_WAY
       if (newKey !== key) {
         const other = this.#claimKey(row, newKey)
         if (other !== undefined) return other
@@ -703,12 +703,12 @@ export class TableRun {
   }
 
   /** In the indexes whose entries drift. `row` undefined: all entries go. False: the time slice is over. */
-  #findFormer(key: Key, old: Row, row: Row | undefined, isNewest: boolean): boolean {
+  #findFormer(key: Key, old: Row, row: Row | undefined): boolean {
     for (; this.#foundUpTo < this.indexes.length; this.#foundUpTo++) {
       const index = this.indexes[this.#foundUpTo]!
       const { drifts, attributes } = index.writer
       if (drifts === undefined || (row !== undefined && !this.#changes(attributes, old, row))) continue
-      if (!index.findFormer(this.writer, this.#x, old, key, isNewest)) return false
+      if (!index.findFormer(this.writer, this.#x, old, key)) return false
     }
     this.#foundUpTo = 0
     return true
@@ -774,7 +774,7 @@ export class TableRun {
       if (!isNewest && isChanged(this.#txn, key)) return CHANGED
       if (this.triggers?.readsVersions === true) this.triggers.versions = { old: this.versionAt(key), new: undefined }
       if (isNewest) this.#refuseNewLabels(old, undefined)
-      if (this.#drifts && !this.#findFormer(key, old, undefined, isNewest)) return GIVING_WAY
+      if (this.#drifts && !this.#findFormer(key, old, undefined)) return GIVING_WAY
       this.#txn.remove(key)
       this.#stage = 1
     }
