@@ -161,9 +161,8 @@ export class IndexRun {
       // A user's function is not shown a row that is left out.
       if ((keys && !isHeld) || drifted.lookUp(this.#entryIfHeld(row, rowKey), rowKey) || !keys) return true
     } catch (error) {
-      // It took the row once: by another definition, or on another search path.
-      const isRefusal = error instanceof SqlError && (ERRORS_OF_VALUES.test(error.code) || error.code.startsWith('42'))
-      if (!isRefusal) throw error
+      // It took the row once, by another definition or on another search path; or it never saw the row, which is left out.
+      if (!(error instanceof SqlError) || ERRORS_OF_THE_MOMENT.test(error.code)) throw error
     }
     return !isHeld || drifted.find(row, rowKey)
   }
@@ -277,6 +276,8 @@ export class IndexRun {
 
 /** Data exceptions, violated domains and what functions raise: they come again whenever the value does. */
 export const ERRORS_OF_VALUES = /^(?:22|23|P0)/
+/** Of connections, transactions, resources, locks, cancels, the system and damaged data: they say nothing about a value. */
+const ERRORS_OF_THE_MOMENT = /^(?:08|25|40|53|55|57|58|72|XX00[12])/
 const NO_ENTRIES: ReadonlySet<Key> = new Set()
 const LENGTHS: readonly Buffer[] = Array.from({ length: 256 }, (_, i) => Buffer.from([i]))
 

@@ -60,3 +60,15 @@ insert into named values (1, 'a');
 set quote_all_identifiers = on;
 delete from named;
 select k from named where k = 1;
+-- The condition keeps rows from a key that would refuse them.
+create function is_flat(int[]) returns boolean immutable language plpgsql as 'begin return array_ndims($1) = 1; end';
+create table guarded (id int primary key, a int[]);
+create index on guarded (array_position(a, 1)) where is_flat(a);
+create index on guarded (repeat('x', id)) where is_flat(a);
+insert into guarded values (1, '{{1},{2}}'), (2000000000, '{{1},{2}}');
+update guarded set a = '{{3}}';
+delete from guarded;
+-- A function has come to refuse with a code of its own.
+create or replace function norm(text) returns text immutable language plpgsql as $$ begin raise sqlstate 'U0001'; end $$;
+delete from mails;
+select id from mails where team = 1;
