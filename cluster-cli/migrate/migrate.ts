@@ -43,11 +43,12 @@ type Standing = 'ready' | 'arrived' | 'elsewhere'
 
 export async function migrate(plan: Plan): Promise<void> {
   if (plan.from.database === undefined) await tellStaying(plan)
-  const { routes, empty } = await withConnections((connections) => prepare(connections, plan))
+  const templates = plan.from.database === undefined ? await templatesOf(plan.from) : []
+  const { routes, empty } = await withConnections((connections) => prepare(connections, plan, templates))
   if (routes.length === 0) throw new Error('the source has nothing to move: all its databases are empty')
   const failing = new AbortController()
   const signal = AbortSignal.any([plan.signal, failing.signal])
-  const runs = routes.map((route) => new Run(route, signal, plan.isAnew))
+  const runs = routes.map((route) => new Run(route, signal, plan.isAnew, templates.includes(route.from.database!)))
   const together = async (work: (run: Run) => Promise<void>): Promise<void> => {
     await Promise.all(runs.map((run) => work(run).catch((error: unknown) => failing.abort(run.failed(error)))))
     signal.throwIfAborted()
@@ -87,6 +88,11 @@ async function databasesOf(connections: Connections, from: pg.ClientConfig): Pro
   return await column(client, `SELECT datname FROM ${OWN_DATABASES} AND datallowconn ORDER BY oid`)
 }
 
+const templatesOf = (from: pg.ClientConfig): Promise<string[]> =>
+  withConnections(async (connections) =>
+    column(await connections.openSource(from), `SELECT datname FROM ${OWN_DATABASES} AND datistemplate`),
+  )
+
 /** Of a whole server: the databases that stay there, and may hold something. */
 async function tellStaying({ from, say }: Plan): Promise<void> {
   await withConnections(async (connections) => {
@@ -105,11 +111,20 @@ async function tellStaying({ from, say }: Plan): Promise<void> {
 }
 
 /** Makes the roles and databases that the target lacks. Empty databases need no migration. */
-async function prepare(connections: Connections, plan: Plan): Promise<{ routes: Route[]; empty: string[] }> {
+async function prepare(
+  connections: Connections,
+  plan: Plan,
+  templates: readonly string[],
+): Promise<{ routes: Route[]; empty: string[] }> {
   const [routes, empty] = [[] as Route[], [] as string[]]
   const names: string[] = []
   let client: pg.Client | undefined
   for (const database of await databasesOf(connections, plan.from)) {
+    // No database can be made from one to which somebody is connected, and a copy would have the migration's publications.
+    if (plan.goal === 'live' && templates.includes(database)) {
+      plan.say(`${database}: is a template, and is left to --switch`)
+      continue
+    }
     const [from, to] = [
       { ...plan.from, database },
       { database, ...plan.to },
@@ -214,6 +229,7 @@ async function switchEmpty(
 class Run {
   readonly #route: Route
   readonly #signal: AbortSignal
+  readonly #isTemplate: boolean
   #isAnew: boolean
   #connections = new Connections()
   #migration: Migration | undefined
@@ -223,10 +239,11 @@ class Run {
   /** Its session at the source (gate.ts). */
   #keeper: number | undefined
 
-  constructor(route: Route, signal: AbortSignal, isAnew: boolean) {
+  constructor(route: Route, signal: AbortSignal, isAnew: boolean, isTemplate: boolean) {
     this.#route = route
     this.#signal = signal
     this.#isAnew = isAnew
+    this.#isTemplate = isTemplate
     signal.addEventListener('abort', () => this.close())
   }
 
@@ -353,6 +370,10 @@ class Run {
   async leave(): Promise<readonly string[]> {
     this.close()
     const notes = [await this.#resumeWrites(), await this.#migration?.leave(this.#failure)]
+    if (this.#isTemplate && this.#failure !== undefined)
+      notes.push(
+        `To move the server without this template, run there: ALTER DATABASE ${quoted(this.#route.from.database!)} ALLOW_CONNECTIONS false`,
+      )
     return notes.flatMap((note) => (note === undefined ? [] : `${this.#route.from.database}: ${note}`))
   }
 

@@ -587,10 +587,25 @@ test.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     const said: string[] = []
     const { signal } = new AbortController()
     const plan = { from: at(source), to: at(target), address: 'there', isAnew: false, signal }
+    await run(source, 'postgres', 'create table t (id int primary key)')
+    const lines: string[] = []
+    const live = migrateServer({ ...plan, goal: 'live', say: (line) => lines.push(line) })
+    await expect.poll(() => lines.join(), { timeout: LIMIT_MS }).toContain('postgres: the target is current')
+    await run(source, 'postgres', 'create database tenant template model')
+    expect(await run(source, 'tenant', 'table t; table pg_publication')).toBe('7\n')
+    if (kind === 'postgres') {
+      await run(source, 'postgres', 'create database odd is_template true')
+      await run(source, 'odd', 'create extension pageinspect; create table t ()')
+      await expect(migrateServer({ ...plan, goal: 'switch', say() {} })).rejects.toThrow(
+        '"odd" ALLOW_CONNECTIONS false',
+      )
+      await run(source, 'postgres', 'alter database odd allow_connections false')
+    }
     await migrateServer({ ...plan, goal: 'switch', say: (line) => said.push(line) })
+    await live
     const kept = "select datistemplate, datconnlimit from pg_database where datname = 'model'"
     expect(await run(target, 'model', `table t; ${kept}`)).toBe('7\nt|3\n')
-    expect(said.filter((line) => line.includes('not carried'))).toEqual([
+    expect(said.filter((line) => /^(?!odd).*not carried/.test(line))).toEqual([
       'closed: not carried over: the whole database, which allows no connections',
       'template1: not carried over: all that it holds',
     ])
