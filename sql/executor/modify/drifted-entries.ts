@@ -9,8 +9,9 @@ import { prefixSpan } from '../../../storage/keys/map.ts'
 import { OWN_WRITE, PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
 import { type KeyWriter, keyWriter } from '../../access/keys.ts'
 import type { Row } from '../../types/value.ts'
+import { TRAILER_BYTES } from '../../vector/entry.ts'
 import type { Execution } from '../operator.ts'
-import type { IndexWriter } from './modify-table.ts'
+import type { IndexWriter, TableWriter } from './modify-table.ts'
 
 const PAGE_ENTRIES = 1024
 /** A statement that changes many rows notes the entries that its searches pass: so many at most. */
@@ -35,8 +36,11 @@ export class DriftedEntries {
   /** The entry that `find` has come to; undefined: the row has none. */
   found: Key | undefined
   readonly #x: Execution
-  readonly #name: string
+  readonly #index: IndexWriter
+  readonly #rowPrefix: Key
   readonly #leadingColumns: KeyWriter
+  /** Of a vector index whose entries' keys have nothing computed. */
+  readonly #hasPlainKeys: boolean
   #search: Search | undefined
   #searches = 0
   /** By the key of their row. */
@@ -44,21 +48,47 @@ export class DriftedEntries {
   /** The leading columns of which all entries are noted, and since when. */
   readonly #wholly = new Map<Key, Moment>()
 
-  /** `position`: where each attribute stands in a row. */
-  constructor({ relation, info, space }: IndexWriter, position: readonly number[], x: Execution) {
+  constructor(index: IndexWriter, { position, prefix }: TableWriter, x: Execution) {
+    const { info, space, vector } = index
     this.#x = x
-    this.#name = relation.name
+    this.#index = index
+    this.#rowPrefix = prefix
     const computed = info.keys.findIndex(({ column }) => column === 0)
-    const leading = info.keys.slice(0, computed < 0 ? undefined : computed).map(({ column }) => position[column]!)
+    const leading = info.keys
+      .slice(0, computed < 0 ? space.columns.length : computed)
+      .map(({ column }) => position[column]!)
     this.#leadingColumns = keyWriter(space.prefix, space.columns.slice(0, leading.length), leading)
+    this.#hasPlainKeys = vector !== undefined && leading.length === space.columns.length
   }
 
-  /** Takes the entry if it is there, and the row's. */
+  /** True where no expression is needed to tell whether the row has an entry. */
+  lookUpPlainly(row: Row, rowKey: Key): boolean {
+    this.found = undefined
+    if (this.#hasPlainKeys)
+      this.lookUp((this.#leadingColumns(row) + rowKey.slice(this.#rowPrefix.length)) as Key, rowKey)
+    return this.#hasPlainKeys
+  }
+
+  /** Takes the entry if it is there, and the row's. That of a vector may be among those that are left out, or no longer. */
   lookUp(entry: Key | undefined, rowKey: Key): boolean {
-    const value = entry === undefined ? undefined : this.#x.txn.getNewest(entry)
-    const isOwn = value?.buffer.latin1Slice(value.start, value.end) === rowKey
-    this.found = isOwn ? entry : undefined
-    return isOwn
+    const { txn } = this.#x
+    const { vector, space, leftOut } = this.#index
+    if (entry === undefined) this.found = undefined
+    else if (vector === undefined) {
+      const value = txn.getNewest(entry)
+      this.found = value?.buffer.latin1Slice(value.start, value.end) === rowKey ? entry : undefined
+    } else {
+      const rest = entry.slice((entry.startsWith(leftOut) ? leftOut : space.prefix).length)
+      this.found = ([space.prefix + rest, leftOut + rest] as Key[]).find((each) => txn.getNewest(each) !== undefined)
+    }
+    return this.found !== undefined
+  }
+
+  /** The key of an entry's row; the value lies from `start` to `end`. */
+  #rowOf(entry: Key, buffer: Buffer, start: number, end: number): Key {
+    const { vector, space } = this.#index
+    if (vector === undefined) return buffer.latin1Slice(start, end) as Key
+    return (this.#rowPrefix + entry.slice(space.prefix.length + buffer.readUInt16LE(end - TRAILER_BYTES))) as Key
   }
 
   /** Of a row that is locked. False: the time slice is over, and the next call goes on. */
@@ -95,7 +125,7 @@ export class DriftedEntries {
           const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
           entry = buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key
           o = at + buffer.readUInt32LE(o + 4)
-          const rowKey = buffer.latin1Slice(at, o) as Key
+          const rowKey = this.#rowOf(entry, buffer, at, o)
           if (notes) this.#noted.set(rowKey, entry)
           else if (rowKey === search.rowKey && this.lookUp(entry, rowKey)) return true
         }
@@ -112,7 +142,7 @@ export class DriftedEntries {
   }
 
   #warn(): void {
-    const message = `index "${this.#name}" has a row under another value than its expression gives now, and had to be searched: make the expression immutable, and REINDEX`
+    const message = `index "${this.#index.relation.name}" has a row under another value than its expression gives now, and had to be searched: make the expression immutable, and REINDEX`
     this.#x.context.notice('WARNING', '01000', message)
   }
 }

@@ -152,10 +152,10 @@ export class IndexRun {
 
   /** Where entries drift, this comes before `formerEntry`, and before anything is changed. False: call again after a pause. */
   findFormer(table: TableWriter, x: Execution, row: Row, rowKey: Key): boolean {
-    const drifted = (this.#drifted ??= new DriftedEntries(this.writer, table.position, x))
+    const drifted = (this.#drifted ??= new DriftedEntries(this.writer, table, x))
+    if (drifted.lookUpPlainly(row, rowKey)) return true
     const { keys } = this.writer.drifts!
     let isHeld = true
-    drifted.found = undefined
     try {
       isHeld = this.holds(row)
       // A user's function is not shown a row that is left out.

@@ -50,7 +50,7 @@ export interface IndexWriter {
   readonly predicate: Compiled<boolean> | undefined
   /** Attribute numbers whose change may change the entry. */
   readonly attributes: ReadonlySet<number>
-  /** Of an ordered index: whether the same row may come to give other keys, or to be left out (drifted-entries.ts). */
+  /** Not of an index of terms, whose searches check each row: whether the same row may come to give other keys, or to be left out (drifted-entries.ts). */
   readonly drifts: { readonly keys: boolean; readonly predicate: boolean } | undefined
   /** Equal keys meet in one entry. */
   readonly meets: boolean
@@ -266,7 +266,7 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
       : undefined,
     predicate: info.predicate && compilePredicate(overRow(info.predicate, table), env),
     attributes,
-    drifts: (drifts.keys || drifts.predicate) && info.valid && terms === undefined && !vector ? drifts : undefined,
+    drifts: (drifts.keys || drifts.predicate) && info.valid && terms === undefined ? drifts : undefined,
     meets: info.unique && info.immediate,
     late: info.unique && !info.immediate,
     vector: vector ? vectorEntry(vectorIndexSpec(catalog, table, relation)) : undefined,
