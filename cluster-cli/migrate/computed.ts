@@ -6,6 +6,23 @@ import type { Table } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf } from '../../server/transfer/formats.ts'
 import { column } from './connections.ts'
 
+/** For checks, indexes, generated columns and views days begin where they do for the source's clients, if the target knows that zone. */
+export async function takeTimeZone(source: pg.ClientBase, target: pg.ClientBase): Promise<void> {
+  const [zone] = await column(source, "SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'")
+  await target.query(`SET TimeZone = ${literal(zone!)}`).catch((error: unknown) => {
+    if ((error as pg.DatabaseError).code !== '22023') throw error
+  })
+}
+
+/** Times have the text that they have at the source. */
+export async function sumAtTarget(target: pg.ClientBase, table: Table): Promise<Sum> {
+  const [zone] = await column(target, 'SHOW TimeZone')
+  await target.query("SET TimeZone = 'UTC'")
+  const sum = await sumOf(target, table)
+  await target.query(`SET TimeZone = ${literal(zone!)}`)
+  return sum
+}
+
 /** As CREATE DATABASE takes it. Releases of PostgreSQL differ in the names of these columns. */
 async function localeOf(client: pg.ClientBase): Promise<string> {
   const text = 'SELECT to_jsonb(d) FROM pg_database d WHERE datname = current_database()'
@@ -35,7 +52,7 @@ export async function otherGenerated(
   const differing: string[] = []
   for (const table of tables.filter(({ oid }) => generated.has(oid))) {
     const part = { ...table, columns: [...table.key, ...generated.get(table.oid)!] }
-    if (!isDeepStrictEqual(...(await Promise.all([sumIfEncodable(source, part), sumOf(target, part)]))))
+    if (!isDeepStrictEqual(...(await Promise.all([sumIfEncodable(source, part), sumAtTarget(target, part)]))))
       differing.push(nameOf(table))
   }
   if (differing.length === 0) return undefined

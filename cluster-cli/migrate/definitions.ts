@@ -174,16 +174,12 @@ export async function viewMarks(client: pg.ClientBase): Promise<Map<string, stri
   return marks
 }
 
-/** In the target's open transaction. Days begin where they do for the source's clients, if the target knows that zone. */
+/** In the target's open transaction. */
 export async function refreshViews(
   source: pg.ClientBase,
   target: pg.ClientBase,
   names?: readonly string[],
 ): Promise<void> {
-  const [zone] = await column(source, "SELECT reset_val FROM pg_settings WHERE name = 'TimeZone'")
-  await runAll(target, [`SET LOCAL TimeZone = ${literal(zone!)}`]).catch((error: unknown) => {
-    if ((error as pg.DatabaseError).code !== '22023') throw error
-  })
   await runAll(
     target,
     (names ?? (await filledViews(source))).map((name) => `REFRESH MATERIALIZED VIEW ${name}`),

@@ -21,7 +21,7 @@ import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/run-all.ts'
 import { withoutKnownSupports } from '../../server/transfer/supports.ts'
 import { mayHaveCommitted } from '../../server/transfer/unanswered.ts'
-import { otherGenerated, otherOrder, withReason } from './computed.ts'
+import { otherGenerated, otherOrder, sumAtTarget, takeTimeZone, withReason } from './computed.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
   difference,
@@ -99,6 +99,7 @@ export class Migration {
     const [source, from] = await openSource(connections, route.from)
     const to = await connections.open(route.to)
     await to.query('SET session_replication_role = replica')
+    await takeTimeZone(from, to)
     return new Migration(route, source, from, to)
   }
 
@@ -414,7 +415,7 @@ export class Migration {
   /** Names in values are whole on both sides. */
   async #sumsOf(table: Table): Promise<[there: Sum, here: Sum]> {
     await this.#to.query("SET search_path = ''")
-    const sums = await Promise.all([sumOf(this.#from, table), sumOf(this.#to, table)])
+    const sums = await Promise.all([sumOf(this.#from, table), sumAtTarget(this.#to, table)])
     await this.#to.query('RESET search_path')
     return sums
   }

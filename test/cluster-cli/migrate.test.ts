@@ -303,6 +303,31 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'zoned', 'table days')).toBe('2024-01-02\n')
   })
 
+  test("checks, indexes and generated columns go by the source's time zone", { timeout: LIMIT_MS }, async () => {
+    await make(
+      'eastern',
+      `alter database eastern set timezone = 'Asia/Shanghai'; set timezone = 'Asia/Shanghai';
+      create function day(timestamptz) returns date immutable language plpgsql as 'begin return $1::date; end';
+      create table t (at timestamptz check (at::date >= '2024-01-02'), day date generated always as (public.day(at)) stored);
+      alter table t replica identity full; create index on t (public.day(at));
+      insert into t values ('2024-01-01 20:00Z'), ('2024-01-01 21:00Z')`,
+    )
+    const live = migrate('eastern', '--live')
+    await live.isCurrent()
+    await run(
+      source,
+      'eastern',
+      "set timezone = 'Asia/Shanghai'; delete from t where at = '2024-01-01 21:00Z'; insert into t values ('2024-01-01 22:00Z')",
+    )
+    expect(await migrate('eastern', '--switch').ended).toMatchObject({
+      code: 0,
+      said: expect.not.stringContaining('differ'),
+    })
+    const found =
+      "set timezone = 'Asia/Shanghai'; set enable_seqscan = off; select day from t where day(at) = '2024-01-02'"
+    expect(await run(target, 'eastern', found)).toBe('2024-01-02\n2024-01-02\n')
+  })
+
   test('materialized views lack rows whose deletion did not arrive', { timeout: LIMIT_MS }, async () => {
     await make('gaps', 'create table t (n int); insert into t values (1); create materialized view m as table t')
     await migrate('gaps', '--live').isCurrent()

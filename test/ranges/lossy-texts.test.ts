@@ -29,3 +29,10 @@ test('a table is cut at the moment that is named', async () => {
   await db.ask("select alopex_split('t', timestamptz '2024-01-02Z')")
   expect(await db.ask("select rows from alopex_ranges('t')")).toBe('24\n24\nSELECT 2')
 })
+
+test.each(['German, MDY', 'SQL, YMD', 'German, DMY'])('a walk follows edges of dates under %s', async (style) => {
+  const db = await openLossy()
+  await db.ask(`create table e (source date, target date); set datestyle = '${style}';
+    insert into e values ('2024-01-02', '2024-02-03'), ('2024-02-03', '2024-05-06')`)
+  expect(await db.ask("select count(*) from alopex_graph_traverse('e', '2024-01-02', 3)")).toBe('3\nSELECT 1')
+})

@@ -114,7 +114,8 @@ BEGIN
       AND a.attcollation NOT IN (0, ${DEFAULT_COLLATION})
       AND NOT (SELECT c.collisdeterministic FROM pg_catalog.pg_collation c WHERE c.oid = a.attcollation));
   -- Nodes are kept as texts: these must neither lose digits, nor name a zone by letters that several have.
-  is_lossy := NOT has_one_spelling AND node_type NOT IN ('date', 'timestamp without time zone')
+  is_lossy := NOT has_one_spelling
+    AND NOT (node_type IN ('date', 'timestamp without time zone') AND callers_dates ~ '^((SQL|Postgres), (DMY|MDY)|German, DMY)$')
     AND (callers_dates NOT LIKE 'ISO%' OR callers_digits::integer < 1);
   IF is_lossy THEN PERFORM pg_catalog.set_config('DateStyle', 'ISO', true), pg_catalog.set_config('extra_float_digits', '1', true); END IF;
   EXECUTE pg_catalog.format('SELECT $1::%s::text', node_type) INTO node USING start;
