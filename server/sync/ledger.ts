@@ -59,6 +59,7 @@ export class Step {
   readonly sql: Runner
   readonly policy: RetryPolicy
   readonly writer: string
+  readonly zone: string | undefined
   readonly now: number = Date.now()
   /** The last sequence number that a row was given, and all retries so far; saved with the step. */
   sequence: number
@@ -70,7 +71,8 @@ export class Step {
   /** Tables that still have those, and are locked. */
   readonly #unaltered: Table[] = []
 
-  constructor(sql: Runner, policy: RetryPolicy, node: Start) {
+  constructor(sql: Runner, policy: RetryPolicy, node: Start, zone: string) {
+    this.zone = /^(?:Etc\/)?(?:UTC|GMT)$/.test(zone) ? undefined : zone
     this.#layouts = node.layouts
     this.sql = sql
     this.policy = policy
@@ -168,6 +170,7 @@ export class Ledger {
   #step<T>(work: (step: Step) => Promise<T>, layouts: string): Promise<T> {
     const inTransaction = async (sql: Runner): Promise<T> => {
       const [programs] = await sql.query<{ search_path: string }>('SHOW search_path')
+      const [time] = await sql.query<{ TimeZone: string }>('SHOW TimeZone')
       await sql.execute(BEGIN)
       const [node] = await sql.query<Start>(start(layouts), [programs!.search_path])
       if (this.#oid !== undefined && node?.oid !== this.#oid)
@@ -175,7 +178,7 @@ export class Ledger {
           'restored',
           'the database was restored while the client was open: close it and open it again',
         )
-      const step = new Step(sql, this.#policy, node!)
+      const step = new Step(sql, this.#policy, node!, time!.TimeZone)
       const result = await work(step)
       if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))
         await sql.execute('UPDATE alopex_sync.node SET sequence = $1, retries = $2', [step.sequence, step.retries])

@@ -22,6 +22,7 @@ export const OWN_PATH = 'SET LOCAL search_path = pg_catalog, pg_temp'
 export const KEEP_PROGRAMS_PATH = "pg_catalog.set_config('alopex_sync.path', $1, true)"
 const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1, true),
   pg_catalog.set_config('search_path', pg_catalog.current_setting('alopex_sync.path'), true)`
+const SET_ZONE = "SELECT pg_catalog.set_config('TimeZone', $1, true)"
 
 /** How a column becomes text. A cast would take the blanks of a bpchar without a length ('padded'), or may be a user's ('output'). */
 type Form = 'cast' | 'padded' | 'output'
@@ -116,6 +117,8 @@ interface Work {
   readonly sql: Runner
   /** Rows are written one after the other, and who writes them puts OWN_PATH back after the last. */
   readonly isHopeful: boolean
+  /** The program's time zone, for checks, defaults, generated columns and indexes; undefined: UTC, in which values are printed. */
+  readonly zone: string | undefined
 }
 
 /** By their names among peers. */
@@ -318,13 +321,17 @@ export class Table {
   ): Promise<Values> {
     const parameters = [...this.#parts(held), ...values]
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
-    // Under the program's path such a key prints otherwise: it is compared when the row is read again.
-    const row = await this.#row(this.#isKeyedByNames ? undefined : key, text, parameters)
+    const zone = sign === '+' ? this.#work.zone : undefined
+    if (zone !== undefined) await this.#sql.execute(SET_ZONE, [zone])
+    // Under the program's path, or in its zone, a key may print otherwise: it is compared when the row is read again.
+    const comparesLater = this.#isKeyedByNames || zone !== undefined
+    const row = await this.#row(comparesLater ? undefined : key, text, parameters)
     // After an error of the database, the rollback does it.
-    const readsAgain = this.#mayHoldNames && sign === '+'
+    if (zone !== undefined) await this.#sql.execute(SET_ZONE, ['UTC'])
+    const readsAgain = (this.#mayHoldNames && sign === '+') || zone !== undefined
     if (readsAgain || !this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
     const stored = row && readsAgain ? await this.read(key) : row
-    if (row === undefined || (stored === undefined && this.#isKeyedByNames))
+    if (row === undefined || (stored === undefined && comparesLater))
       throw new SyncError('22000', `table ${this.name} does not hold the key as ${key}`)
     return stored ?? row
   }
