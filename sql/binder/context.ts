@@ -104,8 +104,8 @@ export type Sense = { readonly location: number } & (
   | { readonly kind: 'reference' | 'star' | 'implied'; readonly columns: readonly MeantColumn[] }
   /** Of a user's type. */
   | { readonly kind: 'literal'; readonly type: Oid; readonly value: Value }
-  /** A date or time, which settings may have a say in. */
-  | { readonly kind: 'moment'; readonly type: Oid; readonly value: Value }
+  /** A literal of any type: settings and the search path may have a say in it. */
+  | { readonly kind: 'constant'; readonly type: Oid; readonly value: Value }
 )
 export interface MeantColumn {
   readonly name: string

@@ -24,7 +24,6 @@ import { routineContext } from '../routines/sql-language.ts'
 import { bindContext } from '../session/statement.ts'
 import { notSupported, SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
-import type { TypeContext } from '../types/type.ts'
 import type { Value } from '../types/value.ts'
 import type { Ddl } from './context.ts'
 import { requireUsageIn } from './privileges/type-usage.ts'
@@ -41,6 +40,7 @@ import {
   type Placed,
   wordsOf,
 } from './text-edits.ts'
+import { dependsOnSession, type Literal, namesIn, plainContext, plainEdit } from './text-literals.ts'
 
 // ── Reading ────────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -50,7 +50,8 @@ interface Meaning {
   readonly names: readonly Named[]
   readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
   readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
-  readonly moments: readonly Placed<Extract<Sense, { kind: 'moment' }>>[]
+  /** Each with the names that it held then. */
+  readonly constants: readonly Placed<Literal & { readonly named: string }>[]
 }
 /** What a stored text is read under: another catalog than the session's, and schemas behind those of its owner. */
 interface Under {
@@ -93,7 +94,7 @@ const ROWS: Record<Mention['kind'], (c: Catalog, object: Oid) => { name: string;
 }
 
 /** `b.source` ends with `text`. */
-function meaningOf(b: BindContext, text: string, work: (b: BindContext) => Query[]): Meaning {
+function meaningOf(ddl: Ddl, b: BindContext, text: string, work: (b: BindContext) => Query[]): Meaning {
   const mentions: (Mention | Sense)[] = []
   const queries = work({ ...b, mentions })
   const bytes = Buffer.from(b.source)
@@ -109,7 +110,9 @@ function meaningOf(b: BindContext, text: string, work: (b: BindContext) => Query
       .map((each) => ({ ...each, ...nameOf(b.catalog, each) })),
     columns: placed.filter((each) => 'columns' in each),
     literals: placed.filter((each) => each.kind === 'literal'),
-    moments: placed.filter((each) => each.kind === 'moment'),
+    constants: placed
+      .filter((each) => each.kind === 'constant')
+      .map((each) => ({ ...each, named: namesIn(ddl, b.catalog, each) })),
   }
 }
 
@@ -121,14 +124,14 @@ function actionNodes(text: string): Node[] {
 
 function inAction(ddl: Ddl, table: RelationRow, text: string, reader: Reader = (b) => b): Meaning {
   const nodes = actionNodes(text)
-  return meaningOf(reader(bindContext(ddl.session, text, [], true)), text, (b) =>
+  return meaningOf(ddl, reader(bindContext(ddl.session, text, [], true)), text, (b) =>
     nodes.flatMap((node) => ('NotifyStmt' in node ? [] : bindRuleAction(b, table, node))),
   )
 }
 
 function inBody(ddl: Ddl, row: FunctionRow, body: string, reader: Reader = (b) => b): Meaning {
   const { nodes, source } = bodyStatements(body)
-  return meaningOf(reader(routineContext(ddl.session, row, source, row.argTypes)), body, (b) =>
+  return meaningOf(ddl, reader(routineContext(ddl.session, row, source, row.argTypes)), body, (b) =>
     nodes.map((node) => bind({ ...b, routine: { ...b.routine!, oid: row.oid } }, node)),
   )
 }
@@ -140,19 +143,13 @@ function nameEdits(catalog: Catalog, text: string, names: readonly Named[]): Edi
   return names.flatMap((each) => nameEdit(text, tokens, each, nameOf(catalog, each)) ?? [])
 }
 
-/** With schemas, and with dates and times as every session reads them. */
-function qualified(ddl: Ddl, text: string, { names, moments }: Meaning, treeOf: (text: string) => unknown): string {
+/** With schemas, and with literals as every session reads them. */
+function qualified(ddl: Ddl, text: string, { names, constants }: Meaning, treeOf: (text: string) => unknown): string {
   const inSchemas = names.filter(({ schema }) => schema !== undefined)
-  const context: TypeContext = {
-    settings: { ...ddl.session.context.settings, dateStyle: 'ISO' },
-    transactionTimestamp: ddl.session.context.transactionTimestamp,
-    type: (each) => ddl.editor.type(each),
-  }
+  const unsure = constants.filter((each) => dependsOnSession(ddl, each))
   // BETWEEN may read one literal as two types.
-  const plain = moments.filter(({ at, type }) => moments.every((other) => other.at !== at || other.type === type))
-  const pinned = plain.flatMap(({ at, type, value }) =>
-    literalEdit(text, at, context.type(type).output(value, context)),
-  )
+  const plain = unsure.filter(({ at, type }) => unsure.every((other) => other.at !== at || other.type === type))
+  const pinned = plain.flatMap((each) => plainEdit(ddl, text, each))
   const operators = operatorEdits(text, names, treeOf)
   return edited(text, [...nameEdits(ddl.editor, text, inSchemas), ...operators, ...pinned])
 }
@@ -364,10 +361,10 @@ interface Following {
 
 /** Stores the first wording that means what was meant: with new names and labels, then more and more spelled out. False: none does. */
 function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouched }: Following): boolean {
-  const { editor, session } = ddl
+  const { editor } = ddl
+  const context = plainContext(ddl, editor)
   const tokens = wordsOf(kept.text)
-  const printed = (type: Oid, value: Value): string =>
-    value === null ? '' : editor.type(type).output(value, session.context)
+  const printed = (type: Oid, value: Value): string => (value === null ? '' : editor.type(type).output(value, context))
   const renamed = meant.names.filter((each) => {
     const { schema, name } = nameOf(editor, each)
     return schema !== each.schema || name !== each.name
@@ -376,6 +373,9 @@ function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouche
     const next = relabel === undefined ? value : relabel(type, value)
     return next === value ? [] : literalEdit(kept.text, at, printed(type, next))
   })
+  const inLiterals = meant.constants
+    .filter((each) => namesIn(ddl, editor, each) !== each.named)
+    .flatMap((each) => plainEdit(ddl, kept.text, each))
   const hasLabels = ({ literals }: Meaning): boolean =>
     relabel === undefined ||
     meant.literals.every(({ type, value }, i) => {
@@ -395,7 +395,7 @@ function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouche
       if (each.kind !== 'operator' || each.schema !== undefined) return []
       return nameEdit(kept.text, tokens, each, { schema: 'pg_catalog', name: each.name }) ?? []
     })
-  const needed = [...nameEdits(editor, kept.text, renamed), ...labels]
+  const needed = [...nameEdits(editor, kept.text, renamed), ...labels, ...inLiterals]
   const wordings = [[], references, [...references, ...stars], calls].map((more) =>
     edited(kept.text, [...needed, ...more]),
   )

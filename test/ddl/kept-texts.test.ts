@@ -89,3 +89,13 @@ create function g() returns int language sql begin atomic insert into t values (
 `)
   expect(text).toContain('42501: permission denied for schema secret')
 })
+
+test('literals that every session reads the same stay as they were written', async () => {
+  const literals = `'{1, 2}', '[1,2]', '( 1)', 'English', 'int4', '{ }', '1 d'`
+  const text = await answers(`create type pair as (a int);
+create table t (a int[], r int4range, p pair, c regconfig, y regtype, d date[], i interval);
+create rule r as on update to t do also insert into t values (${literals});
+select definition from pg_rules where rulename = 'r';
+`)
+  expect(text).toContain(`public.t values (${literals})`)
+})

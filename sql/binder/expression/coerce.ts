@@ -200,8 +200,8 @@ export function coerceType(
         mention(b, 'regclass', read.value as Oid, placeOf(e))
       if (target >= FIRST_USER_OID && read.kind === 'const')
         b.mentions?.push({ kind: 'literal', location: placeOf(e) ?? -1, type: target, value: read.value })
-      if (read.kind === 'const' && DATETIME.has(read.type) && read.type !== OID.interval && read.value !== null)
-        b.mentions?.push({ kind: 'moment', location: placeOf(e) ?? -1, type: read.type, value: read.value })
+      if (read.kind === 'const' && read.value !== null)
+        b.mentions?.push({ kind: 'constant', location: placeOf(e) ?? -1, type: read.type, value: read.value })
       return located(read, place)
     }
     if (e.kind === 'relabel' && e.collation !== undefined) {

@@ -1,0 +1,71 @@
+create type feel as enum ('a', 'b');
+create type dated as (d date, e feel, f float8, i interval, t text);
+create domain days as date[];
+create domain day as date;
+create type dayrange as range (subtype = day);
+create table l (a date[], r daterange, z tstzrange, za timestamptz[], c dated, ca dated[], m datemultirange, ds days, da day[], own dayrange, w text[]);
+create table src (x int);
+create table ev (ts timestamptz);
+insert into ev values ('2024-01-31 20:00Z'), ('2024-02-29 20:00Z');
+set datestyle = 'sql, dmy';
+set timezone = 'Asia/Tokyo';
+set intervalstyle = sql_standard;
+set extra_float_digits = -10;
+set array_nulls = off;
+create function f() returns void language sql begin atomic
+  insert into l values ('[0:0]={01/02/2024}', '[01/02/2024,)', '[2024-02-01 00:00,infinity)', '{{2024-02-01},{1800-01-01 BC}}',
+    $$(01/02/2024,a,0.1234567890123,-1 2:00:00,"it's \\ é")$$, '{"(01/02/2024,a,,,)"}', '{[01/02/2024,03/02/2024]}', '{01/02/2024}', '{01/02/2024}', '[01/02/2024,)', '{NULL,a}'); end;
+create rule r as on insert to src do also
+  insert into l (a, r, z, c, m, w) values ('{01/02/2024}', daterange '[01/02/2024,)', '[2024-02-01 00:00,)', '(01/02/2024,b,,,)', '{[01/02/2024,)}', '{null}');
+create function purge() returns setof timestamptz language sql begin atomic
+  delete from ev where ts <@ '[2024-02-01,2024-03-01)'::tstzrange and date '2024-02-01' = any ('{01/02/2024}') returning ts; end;
+alter type feel rename value 'a' to 'z';
+reset all;
+set datestyle = 'iso, mdy';
+set timezone = 'UTC';
+select f();
+insert into src values (1);
+select * from l;
+select purge();
+create schema s;
+create schema s2;
+create table said (t text);
+create table s.o ();
+create table s2.o ();
+create text search configuration s.c (copy = english);
+create text search configuration s2.c (copy = simple);
+create text search dictionary s.di (template = simple, stopwords = english);
+create text search dictionary s2.di (template = simple);
+create type s.ty as (a int);
+create type s2.ty as (a int);
+create function s.g(s.ty) returns int return 1;
+create function s2.g(s2.ty) returns int return 2;
+create collation s.k from "C";
+create collation s2.k from "C";
+set search_path = s, public;
+create function public.names() returns text language sql begin atomic
+  insert into said values (concat_ws(' ', to_tsvector('c', 'running'), ts_lexize('di', 'the'), '{o,pg_class}'::regclass[], $$o$$::regclass,
+    'g'::regproc, 'g(ty)'::regprocedure, 'ty[]'::regtype, 'k'::regcollation, 'int4'::regtype, '1397'::regproc)) returning t; end;
+create rule r2 as on update to src do also insert into said values (to_tsvector('c', 'jumping'));
+set search_path = s2, public;
+select names();
+update src set x = 2;
+alter schema s rename to s3;
+select names();
+alter text search configuration s3.c rename to c9;
+create text search configuration s3.c (copy = simple);
+alter text search dictionary s3.di set schema public;
+alter table s3.o rename to "O's";
+alter type s3.ty rename to ty9;
+alter function s3.g rename to g9;
+select names();
+update src set x = 3;
+select t from said where t like '%jump%';
+create role kept_literals_caller;
+grant all on said, src to kept_literals_caller;
+set role kept_literals_caller;
+select names();
+update src set x = 4;
+reset role;
+drop owned by kept_literals_caller;
+drop role kept_literals_caller;
