@@ -321,14 +321,14 @@ export class Table {
   ): Promise<Values> {
     const parameters = [...this.#parts(held), ...values]
     await this.#sql.execute(BEFORE_WRITING, [sign + this.name + key])
-    const zone = sign === '+' ? this.#work.zone : undefined
+    const { zone } = this.#work
     if (zone !== undefined) await this.#sql.execute(SET_ZONE, [zone])
     // Under the program's path, or in its zone, a key may print otherwise: it is compared when the row is read again.
     const comparesLater = this.#isKeyedByNames || zone !== undefined
     const row = await this.#row(comparesLater ? undefined : key, text, parameters)
     // After an error of the database, the rollback does it.
     if (zone !== undefined) await this.#sql.execute(SET_ZONE, ['UTC'])
-    const readsAgain = (this.#mayHoldNames && sign === '+') || zone !== undefined
+    const readsAgain = sign === '+' && (this.#mayHoldNames || zone !== undefined)
     if (readsAgain || !this.#work.isHopeful) await this.#sql.execute(OWN_PATH)
     const stored = row && readsAgain ? await this.read(key) : row
     if (row === undefined || (stored === undefined && comparesLater))

@@ -32,3 +32,16 @@ test('checks, generated columns and indexes take the day as the sessions do', as
   )
   expect(await agreed([a, b], 'SELECT count(*)::int FROM alopex_conflicts')).toEqual([[0]])
 }, 60_000)
+
+test("a peer's deletion takes the entry that its insertion has made", async () => {
+  const [a, b] = [await startEastern('a'), await startEastern('b')]
+  await b.database.execute("CREATE UNIQUE INDEX ON t (day(seen)) WHERE day(seen) >= '2024-01-02'")
+  await ok(a.connect(b.peer))
+  await a.database.execute("INSERT INTO t VALUES ('2024-03-01Z', '2024-01-01 20:00Z')")
+  await inSync(a)
+  await a.database.execute('DELETE FROM t')
+  await inSync(a)
+  await b.database.execute("INSERT INTO t VALUES ('2024-04-01Z', '2024-01-01 20:00Z')")
+  await inSync(b)
+  expect(await agreed([a, b], 'SELECT day::text FROM t')).toEqual([['2024-04-01']])
+}, 60_000)
