@@ -150,8 +150,14 @@ function withoutPlaces(key: string, value: unknown): unknown {
   return (key === 'name' || key === 'operName') && Array.isArray(value) ? value.at(-1) : value
 }
 
-/** A string in any of its quotes. It may go on in the next line. */
-const STRING = /[eE]'(?:[^'\\]|\\.|''|'[ \t\r]*\n\s*')*'|(?:[uU]&)?'(?:[^']|''|'[ \t\r]*\n\s*')*'|(\$[^$\s]*\$).*?\1/sy
+/** A string may go on in a later line, with comments between. */
+const GAP = /'[ \t\f]*(?:--[^\n\r]*)?[\n\r](?:\s|--[^\n\r]*[\n\r])*'/.source
+const UESCAPE = /\s*[uU][eE][sS][cC][aA][pP][eE]\s*'.'/.source
+/** In any of its quotes. */
+const STRING = new RegExp(
+  String.raw`[eE]'(?:[^'\\]|\\.|''|${GAP})*'|(?:[uU]&)?'(?:[^']|''|${GAP})*'(?:${UESCAPE})?|(\$[^$\s]*\$).*?\1`,
+  'sy',
+)
 
 export function literalEdit(text: string, at: number, value: string): Edit[] {
   STRING.lastIndex = at

@@ -99,3 +99,15 @@ select definition from pg_rules where rulename = 'r';
 `)
   expect(text).toContain(`public.t values (${literals})`)
 })
+
+test.each([
+  "'{2024-01-01,' -- first\n  -- it's the second\n  '2024-01-02}'",
+  "E'{2024-01-01,'\n  -- second\n  '2024-01-02}'",
+  "U&'{2024!002d01-01,2024-01-02}' UESCAPE '!'",
+])('a literal is written anew as a whole: %j', async (literal) => {
+  const text = await answers(`create table t (d date[]);
+create function f() returns int language sql begin atomic insert into t values (${literal}) returning d[2] - d[1] + 40; end;
+select f();
+`)
+  expect(text).toMatch(/^41$/m)
+})
