@@ -328,6 +328,19 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'eastern', found)).toBe('2024-01-02\n2024-01-02\n')
   })
 
+  test('a row without a key keeps its many times through two updates', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'times',
+      `alter database times set timezone = 'Asia/Shanghai';
+      create table t (n int, at timestamptz[]); alter table t replica identity full, alter at set storage external;
+      insert into t select 0, array_agg(to_timestamp(i)) from generate_series(1, 500) i`,
+    )
+    await migrate('times', '--live').isCurrent()
+    await run(source, 'times', 'begin; update t set n = 1; update t set n = 2; commit')
+    expect(await migrate('times', '--switch').ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'times', 'select n, cardinality(at) from t')).toBe('2|500\n')
+  })
+
   test('materialized views lack rows whose deletion did not arrive', { timeout: LIMIT_MS }, async () => {
     await make('gaps', 'create table t (n int); insert into t values (1); create materialized view m as table t')
     await migrate('gaps', '--live').isCurrent()

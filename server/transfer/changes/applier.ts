@@ -86,6 +86,8 @@ export class Applier {
   }
 
   async #read(table: Table, old: PartialRow): Promise<Row> {
+    // Without a key it has come whole. Later changes name it by the source's texts, and times print in another zone here.
+    if (table.key.length === 0) return old as Row
     const key = await this.#keyColumnsOf(table)
     const text = `SELECT ${table.columns.map(quoted).join(', ')} FROM ONLY ${nameOf(table)} WHERE ${isRow(table, key, old)} LIMIT 1`
     const [row] = (await this.#client.query<(string | null)[]>({ text, rowMode: 'array', types: AS_TEXT })).rows
