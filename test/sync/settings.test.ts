@@ -36,6 +36,18 @@ test('names are the same values where all identifiers are quoted', async () => {
   expect(await agreed([a, b], "SELECT count(*)::int FROM t WHERE v = 'text'::regtype")).toEqual([[2]])
 })
 
+test('a table has the same name where all identifiers were quoted when it began to sync', async () => {
+  const schema = 'CREATE TABLE t (k int PRIMARY KEY); ALTER TABLE t SET (alopex.sync = on)'
+  const [a, b] = [
+    await startNode('a', {}, `SET quote_all_identifiers = on; ${schema}`),
+    await startNode('b', {}, schema),
+  ]
+  await ok(a.connect(b.peer))
+  await a.sql('INSERT INTO t VALUES (1)')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT k FROM t')).toEqual([[1]])
+})
+
 test('the function of an earlier release gets the settings that it lacks', async () => {
   const node = await startNode('a', { path: temporaryFolder() })
   await node.sql('ALTER FUNCTION alopex_sync.note() RESET quote_all_identifiers')

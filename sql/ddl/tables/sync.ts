@@ -30,7 +30,7 @@ import { splitIdentifiers } from '../../session/search-path.ts'
 import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
-import { quoteLiteral } from '../../types/text/quote.ts'
+import { quoteLiteral, quoteName } from '../../types/text/quote.ts'
 import { requireColumn } from '../alter-target.ts'
 import { current, type Ddl, itemsOf, lockName, lockRelation, warning } from '../context.ts'
 import { fullName, quoted } from '../query.ts'
@@ -222,7 +222,9 @@ function checkColumns(ddl: Ddl, table: RelationRow, key: readonly ColumnRow[], d
 /** Without the schemas in which tables are made by default: which of them it is may differ from peer to peer. */
 function freeName(ddl: Ddl, table: RelationRow): string {
   const schema = ddl.editor.namespace(table.namespace)!.name
-  const name = ['public', 'alopex'].includes(schema) ? quoted(table.name) : fullName(ddl, table)
+  const name = ['public', 'alopex'].includes(schema)
+    ? quoteName(table.name)
+    : `${quoteName(schema)}.${quoteName(table.name)}`
   for (const other of ddl.editor.ownAll('relation'))
     if (argumentsOf(other)?.[0] === name)
       throw sqlError('42710', `table ${fullName(ddl, other)} already syncs under the name ${name}`)

@@ -19,8 +19,11 @@ export function quoteAs(session: Quoting): Quoting {
 
 export const quotesAll = (): boolean => present.quotesAll
 
-export const quoteIdent = (name: string): string =>
-  !present.quotesAll && PLAIN_IDENTIFIER.test(name) && !KEYWORDS_THAT_NEED_QUOTES.has(name)
+export const quoteIdent = (name: string): string => quoteName(name, present.quotesAll)
+
+/** Whatever the session prefers. */
+export const quoteName = (name: string, isAlways = false): string =>
+  !isAlways && PLAIN_IDENTIFIER.test(name) && !KEYWORDS_THAT_NEED_QUOTES.has(name)
     ? name
     : `"${name.replaceAll('"', '""')}"`
 
