@@ -9,7 +9,7 @@ import { Roster, SILENCE_MS } from '../../server/cluster/members/roster.ts'
 import type { Log } from '../../server/monitoring/log.ts'
 import { type NodeId, nodeId } from '../../storage/keys/brand.ts'
 
-const ALL = [1, 2, 3, 4].map((id) => nodeId(id))
+const ALL = [1, 2, 3, 4, 5].map((id) => nodeId(id))
 const members = { ...NO_MEMBERS, voters: new Set(ALL.slice(0, 3)), learners: new Set(ALL.slice(3)) }
 const contacts = new Map(ALL.map((node) => [node, contactBytes({ name: `n${node}`, address: '', port: 0 })]))
 contacts.set(nodeId(5), contactBytes({ name: 'reader', address: '', port: 0, isForReads: true }))
@@ -41,8 +41,10 @@ test('a voter with which a primary can be elected', async () => {
   await expect(force({ id: 2, index: 5 }, { id: 3, index: 5 })).rejects.toThrow('elect a primary by themselves')
 })
 
-test('a read replica is named as one that may have more', async () => {
-  expect((await force({ id: 2, index: 5 })).loss).toContain('may have more: "reader"')
+test('a read replica is named where it has more, or may have', async () => {
+  expect((await force({ id: 2, index: 5 })).loss).toContain('"reader" could not be asked')
+  expect((await force({ id: 2, index: 5 }, { id: 5, index: 6 })).loss).toContain('"reader" has more')
+  expect((await force({ id: 2, index: 5 }, { id: 5, index: 5 })).loss).not.toContain('reader')
 })
 
 test('a node whose disk is full stands in nobody’s way', async () => {

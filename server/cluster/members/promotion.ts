@@ -20,6 +20,8 @@ import type { Card, Report, Roster } from './roster.ts'
 const ASK_MS = 2000
 const NODES_MAX = 1024
 
+const isNewer = (a: Position, b: Position): boolean => a.term > b.term || (a.term === b.term && a.index > b.index)
+
 /** With a primary's heartbeat, by its wall clock: a message may be read long after it was sent. */
 export interface Standing {
   readonly sentAt: number
@@ -163,28 +165,44 @@ export class Promotions {
     )
   }
 
-  /** Those that answer and have rows, and who of them has more of the log than this node. */
-  async #compareLogs(): Promise<{ readonly asked: readonly string[]; readonly newest: string | undefined }> {
+  /** Asks all that can be reached where their logs end. */
+  async #askPositions(): Promise<void> {
     // Also silent ones: replicas have nothing to say to each other.
     const isConnected = (node: NodeId): boolean => this.#mesh.silence(node) !== undefined
     // And a witness: its answer shows that no force is needed.
-    const others = replicasOf(this.#roster.members, this.#roster.self).filter(isConnected)
+    const others = replicasOf(this.#roster.group.members, this.#roster.self).filter(isConnected)
     this.#positions.clear()
     for (let waited = 0; waited < ASK_MS && others.some((node) => !this.#positions.has(node)); waited += 50) {
       for (const node of others) this.#mesh.send(node, { kind: 'position?', promotion: this.current })
       await sleep(50)
     }
-    for (const [node, { isWitness }] of this.#roster.contacts()) if (isWitness) this.#positions.delete(node)
+  }
+
+  /** Those that have answered and could lead, and who of them has more of the log than this node. */
+  #compareLogs(): { readonly asked: readonly string[]; readonly newest: string | undefined } {
+    const holders = replicasOf(this.#roster.holders, this.#roster.self)
+    const positions = [...this.#positions].filter(([node]) => holders.includes(node))
     const nameOf = (node: NodeId): string => this.#roster.nameOf(node)
-    const isNewer = (a: Position, b: Position): boolean => a.term > b.term || (a.term === b.term && a.index > b.index)
     let newest: NodeId | undefined
     let last = this.#roster.group.last
-    for (const [node, position] of this.#positions) {
+    for (const [node, position] of positions) {
       if (!isNewer(position, last)) continue
       newest = node
       last = position
     }
-    return { asked: [...this.#positions.keys()].map(nameOf), newest: newest && nameOf(newest) }
+    return { asked: positions.map(([node]) => nameOf(node)), newest: newest && nameOf(newest) }
+  }
+
+  /** They cannot lead, so what they have beyond this node is no reason to refuse. */
+  #tellOfReadReplicas(): readonly string[] {
+    return [...this.#roster.contacts()].flatMap(([node, { name, isForReads }]) => {
+      if (!isForReads) return []
+      const position = this.#positions.get(node)
+      if (position === undefined) return `The read replica "${name}" could not be asked, and may have more.`
+      return isNewer(position, this.#roster.group.last)
+        ? `The read replica "${name}" has more than this node, and gives it up: alopex-cli replication lost there lists it afterwards.`
+        : []
+    })
   }
 
   #checkNoOtherWay(): void {
@@ -208,7 +226,8 @@ export class Promotions {
   /** Rejects where there is another way, or a better node. Gives the new promotion's number, and what it may lose. */
   async force(isForced: boolean): Promise<{ readonly promotion: number; readonly loss: string }> {
     this.#checkNoOtherWay()
-    const { asked, newest } = await this.#compareLogs()
+    await this.#askPositions()
+    const { asked, newest } = this.#compareLogs()
     // The answers have shown who is there.
     this.#checkNoOtherWay()
     if (newest !== undefined)
@@ -219,12 +238,7 @@ export class Promotions {
       asked.length === 0
         ? 'No other node could be asked.'
         : `Nothing newer is on ${asked.map((name) => `"${name}"`).join(', ')}.`
-    const readers = [...this.#roster.contacts().values()].flatMap(({ name, isForReads }) =>
-      isForReads ? `"${name}"` : [],
-    )
-    const unasked =
-      readers.length === 0 ? '' : ` Read replicas are not asked, and may have more: ${readers.join(', ')}.`
-    const loss = `${this.#possibleLoss} ${compared}${unasked}`
+    const loss = [this.#possibleLoss, compared, ...this.#tellOfReadReplicas()].join(' ')
     if (!isForced)
       throw sqlError('55000', 'the primary cannot be reached, and the nodes that are there cannot elect another one', {
         detail: loss,
