@@ -7,6 +7,8 @@ export interface Settings {
   readonly intervalStyle: 'postgres' | 'postgres_verbose' | 'sql_standard' | 'iso_8601'
   readonly byteaOutput: 'hex' | 'escape'
   readonly extraFloatDigits: number
+  /** timezone_abbreviations: the name of a set in datetime/abbreviations.ts. */
+  readonly zoneAbbreviations: string
   /** The character set of texts in binary form, as PostgreSQL names it. */
   readonly clientEncoding: string
   /** default_text_search_config: a configuration's name as regconfig reads it. */
@@ -35,6 +37,7 @@ export interface Settings {
 
 export const DEFAULT_SETTINGS: Settings = {
   timeZone: 'UTC',
+  zoneAbbreviations: 'Default',
   dateStyle: 'ISO',
   dateOrder: 'MDY',
   intervalStyle: 'postgres',

@@ -75,6 +75,7 @@ const ZONES = [
 ]
 const settings: fc.Arbitrary<Settings> = fc.record({
   timeZone: fc.constantFrom(...ZONES),
+  zoneAbbreviations: fc.constant('Default'),
   dateStyle: fc.constantFrom('ISO', 'German'),
   dateOrder: fc.constantFrom('MDY', 'DMY', 'YMD'),
   intervalStyle: fc.constantFrom('postgres', 'postgres_verbose', 'sql_standard', 'iso_8601'),

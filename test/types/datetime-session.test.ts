@@ -117,7 +117,7 @@ test('the zones and abbreviations that the views list', () => {
   const summer = 1_720_000_000
   const berlin = timezoneNames(summer).find(({ name }) => name === 'Europe/Berlin')
   expect(berlin).toEqual({ name: 'Europe/Berlin', abbreviation: 'CEST', offset: 7200, isDst: true })
-  const abbreviations = timezoneAbbreviations(summer)
+  const abbreviations = timezoneAbbreviations(summer, 'Default')
   expect(abbreviations.length).toBe(195)
   expect(abbreviations.find(({ name }) => name === 'MSK')?.offset).toBe(10_800)
   expect(offsetText(-12_600)).toBe('-03:30')

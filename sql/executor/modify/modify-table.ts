@@ -29,6 +29,7 @@ import { partitionConstraint } from '../../catalog/partitions/partition-constrai
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { forEachChild, mapChildren, some } from '../../plan/walk.ts'
+import { isInNoOverride } from '../../types/datetime/abbreviations.ts'
 import { OID } from '../../types/oids.ts'
 import { imageOf } from '../../types/record/record.ts'
 import type { Value } from '../../types/value.ts'
@@ -282,6 +283,13 @@ export function indexWriter(table: RelationRow, relation: RelationRow, env: Comp
 const canBeRedefined = (catalog: Catalog, e: Expression): boolean =>
   mayDrift(catalog, e) || some(e, ({ type }) => type >= FIRST_USER_OID)
 
+/** PostgreSQL calls some of these immutable, though timezone_abbreviations says what that argument means. */
+const ZONE_ARGUMENTS: ReadonlyMap<string | undefined, number> = new Map([
+  ['timezone', 0],
+  ['date_trunc', 2],
+  ['make_timestamptz', 6],
+])
+
 /** The same but for types: a condition on an enum's label stays what it is. */
 function mayDrift(catalog: Catalog, e: Expression): boolean {
   const hasOwnSearch = [...catalog.ownAll('search-configuration'), ...catalog.ownAll('search-dictionary')].length > 0
@@ -289,7 +297,18 @@ function mayDrift(catalog: Catalog, e: Expression): boolean {
     catalog.own('function', fn) !== undefined ||
     catalog.function(fn)?.volatility !== 'i' ||
     catalog.function(fn)?.name === 'quote_ident'
-  return hasOwnSearch || some(e, (node) => node.kind === 'coerce-io' || ('function' in node && isOpen(node.function)))
+  const readsAbbreviations = (node: Expression): boolean => {
+    if (node.kind !== 'call') return false
+    const zone = node.args[ZONE_ARGUMENTS.get(catalog.function(node.function)?.name) ?? -1]
+    return zone?.type === OID.text && !(zone.kind === 'const' && isInNoOverride(`${zone.value}`))
+  }
+  return (
+    hasOwnSearch ||
+    some(
+      e,
+      (node) => node.kind === 'coerce-io' || ('function' in node && isOpen(node.function)) || readsAbbreviations(node),
+    )
+  )
 }
 
 function attributesIn(e: Expression, table: RelationRow): number[] {

@@ -128,11 +128,9 @@ export const SERVER_FUNCTIONS: FunctionTable = {
     ]),
   ),
   ...rowsOfSession('pg_timezone_abbrevs', (session) =>
-    timezoneAbbreviations(unixSecond(session.transactionStart)).map((zone) => [
-      zone.name,
-      zoneInterval(zone.offset),
-      zone.isDst,
-    ]),
+    timezoneAbbreviations(unixSecond(session.transactionStart), session.context.settings.zoneAbbreviations).map(
+      (zone) => [zone.name, zoneInterval(zone.offset), zone.isDst],
+    ),
   ),
 
   pg_reload_conf: ofSession((session) => {

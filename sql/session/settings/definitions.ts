@@ -56,6 +56,7 @@ const BOOT: Readonly<Record<string, string>> = {
   server_encoding: 'UTF8',
   client_encoding: 'UTF8',
   TimeZone: 'UTC',
+  timezone_abbreviations: 'Default',
   log_timezone: 'UTC',
   lc_collate: 'C',
   lc_ctype: 'C',

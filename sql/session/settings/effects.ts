@@ -25,7 +25,7 @@ const WORKS: ReadonlySet<string> = new Set(
    log_min_duration_statement log_min_error_statement log_min_messages log_statement maintenance_work_mem
    max_connections max_prepared_transactions max_wal_size password_encryption port quote_all_identifiers role row_security search_path session_authorization
    session_replication_role shared_buffers ssl ssl_ca_file ssl_cert_file ssl_key_file standard_conforming_strings statement_timeout
-   superuser_reserved_connections tcp_keepalives_idle temp_file_limit track_counts transaction_deferrable
+   superuser_reserved_connections tcp_keepalives_idle temp_file_limit timezone_abbreviations track_counts transaction_deferrable
    transaction_isolation transaction_read_only transform_null_equals unix_socket_directories
    unix_socket_permissions work_mem xmlbinary xmloption`.split(/\s+/),
 )

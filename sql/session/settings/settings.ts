@@ -21,6 +21,7 @@ import { VECTOR_FIELDS } from './vector.ts'
 const OF_LITERALS: ReadonlySet<string> = new Set([
   'DateStyle',
   'TimeZone',
+  'timezone_abbreviations',
   'IntervalStyle',
   'array_nulls',
   'transform_null_equals',
@@ -527,6 +528,9 @@ export class SessionSettings {
         break
       case 'alopex.replica_syncs':
         this.live.syncsReplays = this.bool(name)
+        break
+      case 'timezone_abbreviations':
+        this.live.zoneAbbreviations = this.get(name)
         break
       case 'xmloption':
         this.live.xmlOption = this.get(name)

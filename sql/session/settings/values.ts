@@ -1,7 +1,13 @@
 /** A parameter's value as it is typed, as it is kept, and as SHOW prints it. */
 
 import { initialConfigurations } from '../../catalog/types/text-search.ts'
-import { parseDateStyle, parseIntervalStyle, parseTimeZone, printDateStyle } from '../../types/datetime/session.ts'
+import {
+  parseDateStyle,
+  parseIntervalStyle,
+  parseTimeZone,
+  parseZoneAbbreviations,
+  printDateStyle,
+} from '../../types/datetime/session.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { roundHalfEven } from '../../types/number/int.ts'
 import type { Settings } from '../../types/settings.ts'
@@ -141,6 +147,7 @@ const SPECIAL: Readonly<Record<string, (value: string, current: Settings) => str
   },
   DateStyle: (value, current) => printDateStyle(parseDateStyle(value, current)),
   TimeZone: (value) => parseTimeZone(value),
+  timezone_abbreviations: (value) => parseZoneAbbreviations(value),
   [DISABLED_RULES]: (value) => [...rulesIn(value)].join(', '),
   IntervalStyle: (value) => parseIntervalStyle(value),
   client_encoding: (value) => {

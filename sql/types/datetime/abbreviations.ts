@@ -1,5 +1,5 @@
 /**
- * Time zone abbreviations accepted in input: PostgreSQL's "Default" set (PostgreSQL 15 manual, B.4). A fixed one is an
+ * Time zone abbreviations accepted in input: PostgreSQL's "Default" set, and what its others override (PostgreSQL 15 manual, B.4). A fixed one is an
  * offset in seconds east of UTC, `*` marks daylight time; a dynamic one means what it last meant in the zone named.
  */
 const FIXED = `
@@ -35,6 +35,11 @@ VLAST Asia/Vladivostok, VLAT Asia/Vladivostok, VOLT Europe/Volgograd, YAKST Asia
 YEKT Asia/Yekaterinburg
 `
 
+const OVERRIDES = {
+  Australia: 'CST 34200, EAST 36000, EST 36000, SAST 34200, SAT 34200, WST 28800',
+  India: 'IST 19800',
+}
+
 export type Abbreviation =
   | { readonly kind: 'fixed'; readonly offset: number; readonly isDst: boolean }
   | { readonly kind: 'dynamic'; readonly zone: string }
@@ -45,11 +50,23 @@ const items = (text: string): [string, string][] =>
     .split(/,\s*/)
     .map((item) => item.split(' ') as [string, string])
 
-/** By lower-case name. */
-export const abbreviations: ReadonlyMap<string, Abbreviation> = new Map<string, Abbreviation>([
-  ...items(FIXED).map(([name, offset]): [string, Abbreviation] => [
+const fixed = (text: string) =>
+  items(text).map(([name, offset]): [string, Abbreviation] => [
     name.toLowerCase(),
     { kind: 'fixed', offset: Number(offset.replace('*', '')), isDst: offset.endsWith('*') },
-  ]),
+  ])
+
+const DEFAULT = new Map([
+  ...fixed(FIXED),
   ...items(DYNAMIC).map(([name, zone]): [string, Abbreviation] => [name.toLowerCase(), { kind: 'dynamic', zone }]),
 ])
+
+/** By the value of timezone_abbreviations, then by lower-case name. */
+export const ABBREVIATION_SETS: ReadonlyMap<string, ReadonlyMap<string, Abbreviation>> = new Map([
+  ['Default', DEFAULT],
+  ...Object.entries(OVERRIDES).map(([name, text]) => [name, new Map([...DEFAULT, ...fixed(text)])] as const),
+])
+
+/** Whether all sets agree on what a zone's text means. */
+export const isInNoOverride = (text: string): boolean =>
+  !Object.values(OVERRIDES).some((overrides) => items(overrides).some(([name]) => name === text.toUpperCase()))

@@ -124,19 +124,21 @@ type Meaning =
   | { readonly kind: 'dynamic'; readonly zone: Zone; readonly name: string }
 
 let lastText: string | undefined
+let lastSet: string | undefined
 let lastMeaning: Meaning | undefined
 
 /** Throws 22023 `time zone "…" not recognized`. */
-export function zoneMeaning(text: string): Meaning {
-  if (text === lastText && lastMeaning !== undefined) return lastMeaning
-  const meaning = findMeaning(text)
+export function zoneMeaning(text: string, { zoneAbbreviations }: Settings): Meaning {
+  if (text === lastText && zoneAbbreviations === lastSet && lastMeaning !== undefined) return lastMeaning
+  const meaning = findMeaning(text, zoneAbbreviations)
+  lastSet = zoneAbbreviations
   lastText = text
   lastMeaning = meaning
   return meaning
 }
 
-function findMeaning(text: string): Meaning {
-  const abbreviation = abbreviationNamed(text.toLowerCase())
+function findMeaning(text: string, set: string): Meaning {
+  const abbreviation = abbreviationNamed(text.toLowerCase(), set)
   if (abbreviation?.kind === 'fixed') return { kind: 'offset', offset: abbreviation.offset }
   const zone = zoneNamed(abbreviation === undefined ? text : abbreviation.zone)
   if (zone === undefined) throw unknownZone(text)
@@ -165,15 +167,15 @@ export function offsetOfLocal(meaning: Meaning, second: number): number {
   }
 }
 
-function timestampAtZone(text: string, local: Int64): Int64 {
+function timestampAtZone(text: string, local: Int64, settings: Settings): Int64 {
   if (!isFinite64(local)) return local
-  const offset = offsetOfLocal(zoneMeaning(text), unixSecond(local))
+  const offset = offsetOfLocal(zoneMeaning(text, settings), unixSecond(local))
   return checkTimestamp(add64(local, -offset * MICROS_PER_SECOND))
 }
 
-function timestamptzAtZone(text: string, instant: Int64): Int64 {
+function timestamptzAtZone(text: string, instant: Int64, settings: Settings): Int64 {
   if (!isFinite64(instant)) return instant
-  const offset = offsetAt(zoneMeaning(text), unixSecond(instant))
+  const offset = offsetAt(zoneMeaning(text, settings), unixSecond(instant))
   return checkTimestamp(add64(instant, offset * MICROS_PER_SECOND))
 }
 
@@ -240,11 +242,19 @@ export const CONVERT_FUNCTIONS: FunctionTable = {
   ),
   interval_scale: scalar((value: Interval, typmod: number) => applyIntervalTypmod(value, typmod)),
 
-  timestamp_zone: scalar(timestampAtZone),
-  timestamptz_zone: scalar(timestamptzAtZone),
+  timestamp_zone: bound(
+    ({ context }) =>
+      (text: string, local: Int64) =>
+        timestampAtZone(text, local, context.settings),
+  ),
+  timestamptz_zone: bound(
+    ({ context }) =>
+      (text: string, instant: Int64) =>
+        timestamptzAtZone(text, instant, context.settings),
+  ),
   timetz_zone: bound((call) => (text: string, time: TimeTz) => {
     const now = unixSecond(call.context.transactionTimestamp)
-    return timetzAtOffset(time, offsetAt(zoneMeaning(text), now))
+    return timetzAtOffset(time, offsetAt(zoneMeaning(text, call.context.settings), now))
   }),
   timestamp_izone: bound(({ context }) => (zone: Interval, local: Int64) => {
     if (!isFinite64(local)) return local

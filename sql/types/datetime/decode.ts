@@ -391,7 +391,7 @@ class Decoder {
 
   /** A time zone abbreviation, if the word is one. */
   abbreviation(text: string): number | undefined {
-    const abbreviation = abbreviationNamed(text)
+    const abbreviation = abbreviationNamed(text, this.context.settings.zoneAbbreviations)
     if (abbreviation === undefined) return undefined
     if (abbreviation.kind === 'fixed') {
       this.offset = abbreviation.offset

@@ -2,6 +2,7 @@
 import { sqlError } from '../error.ts'
 import type { FunctionBody, FunctionTable } from '../function.ts'
 import { bound, scalar, set } from '../function.ts'
+import type { Settings } from '../settings.ts'
 import type { Int64, TimeTz, Value } from '../value.ts'
 import { Interval } from '../value.ts'
 import { timestampPlusInterval, timestamptzPlusInterval } from './arithmetic.ts'
@@ -73,7 +74,7 @@ function makeTimestamp(year: number, month: number, day: number, hour: number, m
 }
 
 /** A zone's text as the offset of a local time: a number with a sign, an abbreviation or a name. */
-function offsetOfZoneText(text: string, local: Int64): number {
+function offsetOfZoneText(text: string, local: Int64, settings: Settings): number {
   if (/^\d/.test(text)) {
     throw sqlError('22023', `invalid input syntax for type numeric time zone: "${text}"`, {
       hint: 'Numeric time zones must have "-" or "+" as first character.',
@@ -86,7 +87,7 @@ function offsetOfZoneText(text: string, local: Int64): number {
     if (error.kind === 'zone') throw sqlError('22023', `numeric time zone "${text}" out of range`)
     if (error.kind !== 'format') throw unknownZone(text)
   }
-  return offsetOfLocal(zoneMeaning(text), unixSecond(local))
+  return offsetOfLocal(zoneMeaning(text, settings), unixSecond(local))
 }
 
 function makeIntervalOf(
@@ -203,11 +204,12 @@ export const MAKE_FUNCTIONS: FunctionTable = {
     return (year: number, month: number, day: number, hour: number, minute: number, second: number) =>
       checkTimestamp(fromLocal(makeTimestamp(year, month, day, hour, minute, second), zone()))
   }),
-  make_timestamptz_at_timezone: scalar(
-    (year: number, month: number, day: number, hour: number, minute: number, second: number, zone: string) => {
-      const local = makeTimestamp(year, month, day, hour, minute, second)
-      return checkTimestamp(add64(local, -offsetOfZoneText(zone, local) * MICROS_PER_SECOND))
-    },
+  make_timestamptz_at_timezone: bound(
+    ({ context }) =>
+      (year: number, month: number, day: number, hour: number, minute: number, second: number, zone: string) => {
+        const local = makeTimestamp(year, month, day, hour, minute, second)
+        return checkTimestamp(add64(local, -offsetOfZoneText(zone, local, context.settings) * MICROS_PER_SECOND))
+      },
   ),
   make_interval: scalar(makeIntervalOf),
   date_finite: scalar((day: number) => Number.isFinite(day)),

@@ -5,6 +5,7 @@
 import { sqlError } from '../error.ts'
 import type { FunctionTable } from '../function.ts'
 import { bound, scalar } from '../function.ts'
+import type { Settings } from '../settings.ts'
 import type { Int64, Value } from '../value.ts'
 import { Interval, Numeric, type TimeTz } from '../value.ts'
 import type { Fields } from './calendar.ts'
@@ -478,14 +479,10 @@ function bin(stride: Interval, instant: Int64, origin: Int64): Int64 {
   return checkTimestamp(rest < 0 ? subtract64(result, step) : result)
 }
 
-const zoneNamedFor = (text: string): Zone | number => {
-  const meaning = zoneMeaning(text)
-  return meaning.kind === 'offset' ? meaning.offset : meaning.zone
-}
-
-function truncateInZone(word: string, instant: Int64, text: string): Int64 {
+function truncateInZone(word: string, instant: Int64, text: string, settings: Settings): Int64 {
   if (!isFinite64(instant)) return instant
-  const zone = zoneNamedFor(text)
+  const meaning = zoneMeaning(text, settings)
+  const zone = meaning.kind === 'offset' ? meaning.offset : meaning.zone
   if (typeof zone !== 'number') return truncateTimestamptz(word, instant, zone)
   const { unit, shown } = unitOf(word, 'timestamptz', intervalUnitNamed)
   const fields = newFields()
@@ -522,7 +519,11 @@ export const PART_FUNCTIONS: FunctionTable = {
     const zone = followedZone(context)
     return (word: string, instant: Int64) => truncateTimestamptz(word, instant, zone())
   }),
-  timestamptz_trunc_zone: scalar(truncateInZone),
+  timestamptz_trunc_zone: bound(
+    ({ context }) =>
+      (word: string, instant: Int64, text: string) =>
+        truncateInZone(word, instant, text, context.settings),
+  ),
   interval_trunc: scalar(truncateInterval),
   timestamp_bin: scalar(bin),
   timestamptz_bin: scalar(bin),

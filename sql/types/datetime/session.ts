@@ -6,6 +6,7 @@ import type { SqlError } from '../error.ts'
 import { sqlError } from '../error.ts'
 import type { Settings } from '../settings.ts'
 import { DEFAULT_SETTINGS } from '../settings.ts'
+import { ABBREVIATION_SETS } from './abbreviations.ts'
 import { MICROS_PER_SECOND } from './calendar.ts'
 import { plainInterval } from './decode-interval.ts'
 import { fixedZone, zoneNamed } from './zones.ts'
@@ -14,6 +15,11 @@ type DateSettings = Pick<Settings, 'dateStyle' | 'dateOrder'>
 
 const invalid = (parameter: string, text: string, detail?: string): SqlError =>
   sqlError('22023', `invalid value for parameter "${parameter}": "${text}"`, { detail })
+
+export function parseZoneAbbreviations(text: string): string {
+  if (!ABBREVIATION_SETS.has(text)) throw invalid('timezone_abbreviations', text)
+  return text
+}
 
 const STYLES: readonly [RegExp, Settings['dateStyle']][] = [
   [/^iso$/i, 'ISO'],

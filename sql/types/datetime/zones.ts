@@ -9,7 +9,7 @@
  * All times here are Unix seconds; offsets are seconds east of UTC.
  */
 import type { Abbreviation } from './abbreviations.ts'
-import { abbreviations } from './abbreviations.ts'
+import { ABBREVIATION_SETS } from './abbreviations.ts'
 import { julianDay, newFields, SECONDS_PER_DAY, setFromJulian, UNIX_EPOCH_JULIAN } from './calendar.ts'
 import type { PosixZone } from './posix.ts'
 import { parsePosixZone, posixTransitions } from './posix.ts'
@@ -362,8 +362,9 @@ export function fixedZone(offset: number): Zone | undefined {
   return zoneNamed(offset < 0 ? `<-${text}>+${text}` : `<+${text}>-${text}`)
 }
 
-/** What a lower-case word means as an abbreviation. */
-export const abbreviationNamed = (word: string): Abbreviation | undefined => abbreviations.get(word)
+/** What a lower-case word means as an abbreviation of that set. */
+export const abbreviationNamed = (word: string, set: string): Abbreviation | undefined =>
+  ABBREVIATION_SETS.get(set)!.get(word)
 
 /** The offset of a local time (as a Unix second) under a dynamic abbreviation of a zone. */
 export function offsetOfDynamic(zone: Zone, abbreviation: string, local: number): number {
@@ -393,8 +394,8 @@ export function timezoneNames(second: number): ZoneRow[] {
 }
 
 /** Rows of pg_timezone_abbrevs at a Unix second, in alphabetical order. */
-export function timezoneAbbreviations(second: number): ZoneRow[] {
-  return [...abbreviations]
+export function timezoneAbbreviations(second: number, set: string): ZoneRow[] {
+  return [...ABBREVIATION_SETS.get(set)!]
     .map(([word, meaning]): ZoneRow => {
       const name = word.toUpperCase()
       if (meaning.kind === 'fixed') return { name, abbreviation: name, offset: meaning.offset, isDst: meaning.isDst }
