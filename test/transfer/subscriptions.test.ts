@@ -375,6 +375,76 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await expect.poll(() => here.said).toMatch(/leaves out the changes of .*later/)
   })
 
+  test('copies a table at a refresh, and applies none of its changes twice', async () => {
+    for (const server of [publisher, here]) await ask(server, 'create table slow (n int); create table added (n int)')
+    await subscribe('slow')
+    await ask(publisher, 'insert into slow values (1)')
+    await untilAnswer(here, 'table slow', [[1]])
+    // The slot stays behind the copy.
+    await ask(here, 'alter table slow add constraint stops check (n < 2)')
+    await ask(publisher, 'insert into added values (1); alter publication slow add table added')
+    await ask(publisher, 'insert into slow values (2); insert into added values (2)')
+    await ask(here, 'alter subscription feed refresh publication')
+    await untilAnswer(here, 'select n from added order by n', [[1], [2]])
+    await ask(here, 'alter subscription feed refresh publication')
+    await ask(publisher, 'insert into added values (3)')
+    await ask(here, 'alter table slow drop constraint stops')
+    await untilAnswer(here, 'select max(n) from added', [[3]])
+    expect(await ask(here, 'select n from added order by n')).toEqual([[1], [2], [3]])
+    expect(await ask(here, 'select n from slow order by n')).toEqual([[1], [2]])
+  })
+
+  test('takes other publications', async () => {
+    for (const server of [publisher, here]) await ask(server, 'create table given (n int); create table taken (n int)')
+    await ask(publisher, 'insert into taken values (1); create publication taken for table taken')
+    await subscribe('given')
+    const alter = (how: string) => ask(here, `alter subscription feed ${how}`).catch(({ code }) => code)
+    expect(await alter('add publication given')).toBe('42710')
+    expect(await alter('drop publication taken')).toBe('42P17')
+    expect(await alter('drop publication given')).toBe('42P17')
+    expect(await alter('refresh publication with (refresh)')).toBe('42601')
+    expect(await alter('refresh publication; select')).toBe('25001')
+    await ask(publisher, 'insert into given values (1)')
+    await untilAnswer(here, 'table given', [[1]])
+    await alter('add publication taken with (copy_data = false)')
+    await alter('drop publication given')
+    await ask(publisher, 'insert into given values (2); insert into taken values (2)')
+    await untilAnswer(here, 'table taken', [[2]])
+    expect(await ask(here, 'table given')).toEqual([[1]])
+    await alter('disable')
+    expect(await alter('refresh publication')).toBe('55000')
+  })
+
+  test('leaves out a table that takes the name of a renamed one, and copies one that is made anew', async () => {
+    const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
+    await both('create table swapped (n int); create table successor (n int)')
+    await subscribe('swapped')
+    await ask(publisher, 'insert into swapped values (1); alter publication swapped add table successor')
+    await untilAnswer(here, 'table swapped', [[1]])
+    await both('alter table swapped rename to retired; alter table successor rename to swapped')
+    await ask(publisher, 'insert into swapped values (2); insert into retired values (3)')
+    await untilAnswer(here, 'select max(n) from retired', [[3]])
+    expect(await ask(here, 'table swapped')).toEqual([])
+    await ask(here, 'drop table retired; create table retired as select 0 n')
+    await expect(ask(here, 'alter subscription feed refresh publication')).rejects.toThrow('has been made anew')
+    await ask(here, 'truncate retired')
+    await ask(here, 'alter subscription feed refresh publication')
+    await untilAnswer(here, 'select n from retired union all table swapped order by n', [[1], [2], [3]])
+  })
+
+  test('refreshes a subscription of an earlier release', async () => {
+    for (const server of [publisher, here]) await ask(server, 'create table aged (n int); create table young (n int)')
+    await subscribe('aged')
+    await ask(here, 'alter table alopex_subscription.subscriptions drop targets')
+    await ask(
+      publisher,
+      'insert into aged values (1); insert into young values (2); alter publication aged add table young',
+    )
+    await untilAnswer(here, 'table aged', [[1]])
+    await ask(here, 'alter subscription feed refresh publication')
+    await untilAnswer(here, 'table aged union all table young', [[1], [2]])
+  })
+
   test('fires triggers for an update that changes nothing', async () => {
     const table = 'create table idle (id int primary key); insert into idle values (1)'
     await ask(publisher, table)

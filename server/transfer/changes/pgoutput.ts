@@ -36,14 +36,15 @@ export function statusUpdate(safe: Position, asks: boolean): Buffer {
 const isData = (message: Buffer, letter: string): boolean => message[DATA_HEAD_BYTES] === letter.charCodeAt(0)
 export const isBegin = (message: Buffer): boolean => isData(message, 'B')
 export const isCommit = (message: Buffer): boolean => isData(message, 'C')
+/** Where the record of its commit begins. */
+const commitOf = (begin: Buffer): Position => begin.readBigUInt64BE(DATA_HEAD_BYTES + 1)
 /** Behind its letter, its flags and where its record begins. */
 export const endOf = (commit: Buffer): Position => commit.readBigUInt64BE(DATA_HEAD_BYTES + 10)
 
 /** It begins a transaction that was committed after this position, or says that the log has been read beyond it. */
 export function isBeyond(message: Buffer, at: Position): boolean {
   if (message.toString('latin1', 0, 1) === 'k') return message.readBigUInt64BE(1) > at
-  // Where the record of its commit begins.
-  return isBegin(message) && message.readBigUInt64BE(DATA_HEAD_BYTES + 1) >= at
+  return isBegin(message) && commitOf(message) >= at
 }
 
 /** A table as the source describes it, before its first change and after DDL. */
@@ -53,6 +54,7 @@ export class Decoder {
   readonly #tableOf: (relation: Relation) => Table | undefined
   readonly #tables = new Map<number, Table | undefined>()
   #isInTransaction = false
+  #commit: Position = 0n
   #bytes: Buffer = Buffer.alloc(0)
   #at = 0
 
@@ -70,6 +72,7 @@ export class Decoder {
     switch (letter) {
       case 'B':
         this.#isInTransaction = true
+        this.#commit = commitOf(message)
         return []
       case 'C':
         this.#isInTransaction = false
@@ -123,7 +126,8 @@ export class Decoder {
   }
 
   #table(): Table | undefined {
-    return this.#tables.get(this.#number(4))
+    const table = this.#tables.get(this.#number(4))
+    return this.#commit < (table?.since ?? 0n) ? undefined : table
   }
 
   #row(): PartialRow {

@@ -4,11 +4,19 @@
  *
  *     a temporary slot's snapshot ─▶ the tables' rows, and its position, in one commit
  *     the subscription's slot     ─▶ transactions after that position, and the new one, in one commit each time
+ *
+ * Tables that a refresh adds are copied in the same way, and their changes count from their own copy's position.
  */
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { SUBSCRIPTIONS } from '../../../sql/catalog/descriptors/subscription-schema.ts'
+import {
+  type FollowedTable,
+  findFollowed,
+  renamedAsHere,
+  SUBSCRIPTIONS,
+  UNCOPIED,
+} from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
 import type { Database } from '../../../sql/session/session.ts'
 import { connectTo } from '../../connect.ts'
@@ -49,8 +57,10 @@ interface Subscription {
   readonly connection: string
   readonly publications: readonly string[]
   readonly slot: string
-  readonly tables: readonly (readonly [schema: string, name: string, oid: number])[]
+  readonly tables: readonly FollowedTable[]
   readonly position: string | null
+  /** An array's text. */
+  readonly targets?: string | null
 }
 
 export class Subscriptions {
@@ -142,6 +152,8 @@ class Subscriber {
   #name = ''
   /** Transactions up to there have failed together. */
   #singlyUpTo: Position = 0n
+  /** The tables' names here, once a table has been taken for followed by its name alone. */
+  #reliedOn: string | undefined
 
   constructor(openHere: () => Promise<pg.Client>, revision: string, log: Log) {
     this.#openHere = openHere
@@ -184,20 +196,26 @@ class Subscriber {
   /** Until the subscription is altered or dropped, or several transactions fail together. */
   async #follow(): Promise<void> {
     const here = this.#kept(await this.#openHere())
-    const text = `SELECT name, connection, publications, slot, tables, position::text FROM ${SUBSCRIPTIONS} WHERE revision = $1`
+    const text = `SELECT * FROM ${SUBSCRIPTIONS} WHERE revision = $1`
     const [subscription] = (await here.query<Subscription>(text, [this.#revision])).rows
     if (subscription === undefined) return
     const { name, connection, publications, slot } = subscription
     this.#name = name
-    const wanted = new Set(subscription.tables.map(([schema, table]) => nameOf({ schema, name: table })))
-    // One that is renamed there is waited for here by its new name: left out, its changes would be lost.
-    const oids = new Set(subscription.tables.map(([, , oid]) => oid))
     const own = new Map((await readTables(here, ['r', 'p'])).map((table) => [nameOf(table), table]))
-    const tableOf = (there: Relation): Table | undefined =>
-      wanted.has(nameOf(there)) || oids.has(there.oid) ? fitted(there, own.get(nameOf(there))) : undefined
-    let position = subscription.position === null ? undefined : readPosition(subscription.position)
-    position ??= await this.#copy(here, connection, tableOf)
-    if (position === undefined) return
+    // One that is renamed there is waited for here by its new name.
+    const tableOf = (there: Relation): Table => fitted(there, own.get(nameOf(there)))
+    const { rows: targets } = await here.query<{ oid: number }>('SELECT unnest($1::regclass[])::oid AS oid', [
+      subscription.targets,
+    ])
+    const byOid = new Map([...own.values()].map((table) => [table.oid, table]))
+    const named = renamedAsHere(
+      subscription.tables,
+      targets.map(({ oid }) => byOid.get(oid)),
+    )
+    this.#reliedOn = undefined
+    const copied = await this.#copy(here, { ...subscription, tables: named }, tableOf)
+    if (copied === undefined) return
+    const { position, tables } = copied
     await here.query('SET alopex.replica_applies_rows = on')
     const publisher = await this.#call(connection, true)
     const confirmed = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(slot)} AND confirmed_flush_lsn > '${positionText(position)}'`
@@ -205,11 +223,15 @@ class Subscriber {
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
     const decoder = new Decoder((there) => {
-      const table = tableOf(there)
-      if (table === undefined) this.#tellUnfollowed(nameOf(there))
+      const followed = findFollowed(tables, there)
+      if (followed === undefined) {
+        this.#tellUnfollowed(nameOf(there))
+        return undefined
+      }
+      if (followed[2] !== there.oid) this.#reliedOn = subscription.targets ?? undefined
       // A key of which no column is sent may be newer than that list.
       const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
-      return table && { ...table, isHalfKeyed }
+      return { ...tableOf(there), isHalfKeyed, since: readPosition(followed[3] ?? '0/0') }
     })
     const stream = new WalStream(
       publisher,
@@ -230,7 +252,7 @@ class Subscriber {
     if (this.#unfollowed.has(table)) return
     this.#unfollowed.add(table)
     this.#log.warn(
-      `subscription "${this.#name}" leaves out the changes of ${table}, which was not published when it was made`,
+      `subscription "${this.#name}" leaves out the changes of ${table} until ALTER SUBSCRIPTION ... REFRESH PUBLICATION`,
     )
   }
 
@@ -250,11 +272,16 @@ class Subscriber {
     }
   }
 
+  /** Of the tables whose rows are still to come. Gives from where changes are to be read; undefined: it is not as it was. */
   async #copy(
     here: pg.Client,
-    connection: string,
-    tableOf: (there: Relation) => Table | undefined,
-  ): Promise<Position | undefined> {
+    subscription: Subscription,
+    tableOf: (there: Relation) => Table,
+  ): Promise<{ readonly position: Position; readonly tables: readonly FollowedTable[] } | undefined> {
+    const { connection, tables: followed } = subscription
+    const before = subscription.position === null ? undefined : readPosition(subscription.position)
+    const uncopied = new Set(followed.filter(([, , , since]) => since === UNCOPIED || (since ?? before) === undefined))
+    if (before !== undefined && uncopied.size === 0) return { position: before, tables: followed }
     const [replication, reader] = [await this.#call(connection, true), await this.#call(connection, false)]
     const { rows } = await replication.query<{ consistent_point: string; snapshot_name: string }>(
       `CREATE_REPLICATION_SLOT alopex_copy_${randomBytes(8).toString('hex')} TEMPORARY LOGICAL pgoutput EXPORT_SNAPSHOT`,
@@ -263,22 +290,31 @@ class Subscriber {
       `BEGIN ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${literal(rows[0]!.snapshot_name)}`,
     )
     const storage = await readStorage(reader)
-    const tables = (await readTables(reader)).filter((there) => tableOf(there) !== undefined)
+    const tables = (await readTables(reader)).filter((there) => uncopied.has(findFollowed(followed, there)!))
     await holdTables(reader, tables, storage)
     await here.query('BEGIN')
     // One COPY each, for their statement triggers.
-    for (const there of tables) await copyTable(reader, here, tableOf(there)!, Number.POSITIVE_INFINITY)
-    const position = readPosition(rows[0]!.consistent_point)
-    const isCommitted = await this.#commit(here, undefined, position)
+    for (const there of tables) await copyTable(reader, here, tableOf(there), Number.POSITIVE_INFINITY)
+    const at = rows[0]!.consistent_point
+    const noted = followed.map(
+      ([schema, name, oid, since]): FollowedTable => [schema, name, oid, since === UNCOPIED ? at : (since ?? '0/0')],
+    )
+    await here.query(`UPDATE ${SUBSCRIPTIONS} SET tables = $2 WHERE revision = $1`, [
+      this.#revision,
+      JSON.stringify(noted),
+    ])
+    const position = before ?? readPosition(at)
+    const isCommitted = await this.#commit(here, before, position)
     await Promise.all([replication.end(), reader.end()])
-    return isCommitted ? position : undefined
+    return isCommitted ? { position, tables: noted } : undefined
   }
 
   /** False, and nothing is committed: the subscription is not as it was. */
   async #commit(here: pg.Client, from: Position | undefined, to: Position): Promise<boolean> {
+    const isNamedAsBefore = this.#reliedOn === undefined ? 'true' : `targets::text = ${literal(this.#reliedOn)}`
     const { rowCount } = await here.query(
       `UPDATE ${SUBSCRIPTIONS} SET position = $3, applied_at = now(), last_error = NULL
-        WHERE revision = $1 AND position IS NOT DISTINCT FROM $2`,
+        WHERE revision = $1 AND position IS NOT DISTINCT FROM $2 AND ${isNamedAsBefore}`,
       [this.#revision, from === undefined ? null : positionText(from), positionText(to)],
     )
     await here.query(rowCount === 1 ? 'COMMIT' : 'ROLLBACK')

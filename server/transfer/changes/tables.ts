@@ -14,6 +14,8 @@ export interface Table {
   readonly key: readonly string[]
   /** In a subscription: `key` lacks a column, and may fit other rows too. */
   readonly isHalfKeyed?: boolean
+  /** In a subscription: transactions that were committed before this position are in its copy. */
+  readonly since?: bigint
   /** As pg_class.relreplident. */
   readonly identity: 'd' | 'n' | 'f' | 'i'
   readonly isLogged: boolean

@@ -3,7 +3,30 @@ export const SUBSCRIPTION_SCHEMA = 'alopex_subscription'
 export const SUBSCRIPTION_TABLE = 'subscriptions'
 export const SUBSCRIPTIONS = `${SUBSCRIPTION_SCHEMA}.${SUBSCRIPTION_TABLE}`
 
-/** `tables`: [schema, name, the publisher's oid] of each; JSON's null until it has asked. `position`: up to where the publisher's log is applied; NULL until the rows are copied. */
+/** A table that a refresh has added, and whose rows are still to come. */
+export const UNCOPIED = 'uncopied'
+/** `since`, of one that a refresh has added: UNCOPIED, then the position in the publisher's log from which its changes count. */
+export type FollowedTable = readonly [schema: string, name: string, publishersOid: number, since?: string]
+
+/** A table that is renamed here takes its place in the subscription along. One that is dropped leaves it to the next of its name. */
+export const renamedAsHere = (
+  tables: readonly FollowedTable[],
+  targets: readonly ({ readonly schema: string; readonly name: string } | undefined)[],
+): readonly FollowedTable[] =>
+  tables.map(([schema, name, ...rest], i) => [targets[i]?.schema ?? schema, targets[i]?.name ?? name, ...rest])
+
+/** One that is renamed at the publisher is known by its oid: left out, its changes would be lost. */
+export const findFollowed = (
+  tables: readonly FollowedTable[],
+  there: { readonly schema: string; readonly name: string; readonly oid: number },
+): FollowedTable | undefined =>
+  tables.find(([schema, name]) => schema === there.schema && name === there.name) ??
+  tables.find(([, , oid]) => oid === there.oid)
+
+/** The tables here, in the order of `tables`. Their names follow a rename and outlast a dump. Earlier releases had no such column. */
+export const TARGETS = 'targets regclass[]'
+
+/** `tables`: a FollowedTable for each; JSON's null until it has asked. `position`: up to where the publisher's log is applied; NULL until the rows are copied. */
 export const SUBSCRIPTION_DEFINITIONS = `CREATE SCHEMA ${SUBSCRIPTION_SCHEMA};
 CREATE TABLE ${SUBSCRIPTIONS} (
   name text PRIMARY KEY,
@@ -15,5 +38,6 @@ CREATE TABLE ${SUBSCRIPTIONS} (
   position pg_lsn,
   applied_at timestamptz,
   last_error text,
-  revision uuid NOT NULL DEFAULT gen_random_uuid()
+  revision uuid NOT NULL DEFAULT gen_random_uuid(),
+  ${TARGETS}
 )`

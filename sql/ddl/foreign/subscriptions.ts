@@ -5,10 +5,15 @@
 import type { AlterSubscriptionStmt, CreateSubscriptionStmt, DefElem, DropSubscriptionStmt, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import {
+  type FollowedTable,
+  findFollowed,
+  renamedAsHere,
   SUBSCRIPTION_DEFINITIONS,
   SUBSCRIPTION_SCHEMA,
   SUBSCRIPTION_TABLE,
   SUBSCRIPTIONS,
+  TARGETS,
+  UNCOPIED,
 } from '../../catalog/descriptors/subscription-schema.ts'
 import { quoteQualified } from '../../catalog/names.ts'
 import { defaultAcl } from '../../catalog/privileges/acl.ts'
@@ -53,11 +58,13 @@ async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
   if (slot === null) throw notSupported('a new subscription without a slot')
   if ((await find(ddl, name)) !== undefined) throw sqlError('42710', `subscription "${name}" already exists`)
   if (ddl.editor.namespaceByName(SUBSCRIPTION_SCHEMA) === undefined) await makeTable(ddl)
+  await addTargets(ddl)
   const publications = node.publication!.map(textOf)
   await atPublisher(connection, async (link) => {
     const tables = await publishedTables(ddl, link, publications)
     const texts = [name, `${isEnabled}`, connection, JSON.stringify(publications), slot, JSON.stringify(tables)]
     await run(ddl, `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.map(quoteLiteral).join(', ')})`)
+    await update(ddl, name, `targets = ${targetsOf(tables)}`)
     const made = await link.query(
       `SELECT lsn FROM pg_create_logical_replication_slot(${quoteLiteral(slot)}, 'pgoutput')`,
     )
@@ -104,6 +111,16 @@ async function makeTable(ddl: Ddl): Promise<void> {
   editor.put('relation', { ...table, acl: defaultAcl('relation', table.owner) })
 }
 
+/** To the table of an earlier release. */
+async function addTargets(ddl: Ddl): Promise<void> {
+  const { editor } = ddl
+  const { columns } = editor.relationByName(editor.namespaceByName(SUBSCRIPTION_SCHEMA)!.oid, SUBSCRIPTION_TABLE)!
+  if (!columns.some(({ name }) => name === 'targets')) await run(ddl, `ALTER TABLE ${SUBSCRIPTIONS} ADD ${TARGETS}`)
+}
+
+const targetsOf = (tables: readonly FollowedTable[]): string =>
+  `ARRAY[${tables.map(([schema, name]) => quoteLiteral(quoteQualified(schema, name))).join(', ')}]::regclass[]`
+
 interface Options {
   isEnabled?: boolean
   copies?: boolean
@@ -127,8 +144,12 @@ function optionsOf(nodes: readonly Node[] = []): Options {
   return options
 }
 
-/** As [schema, name, the publisher's oid]. Each is a table here too. */
-async function publishedTables(ddl: Ddl, link: Link, publications: readonly string[]): Promise<readonly unknown[]> {
+/** Each is a table here too. */
+async function publishedTables(
+  ddl: Ddl,
+  link: Link,
+  publications: readonly string[],
+): Promise<readonly FollowedTable[]> {
   const list = publications.map(quoteLiteral).join(', ')
   const { rows: kinds } = await link.query("SELECT to_regproc('pg_catalog.alopex_node_list') IS NOT NULL")
   if (kinds[0]![0] === 't')
@@ -148,14 +169,19 @@ async function publishedTables(ddl: Ddl, link: Link, publications: readonly stri
       throw notSupported(`subscribing to ${full} by a row filter, a column list or a partition's root`)
     if (table.kind !== 'r' && table.partitioning === undefined)
       throw notSupported(`a subscription into ${full}, which has no rows of its own,`)
-    return [schema, name, Number(oid)]
+    return [schema!, name!, Number(oid)]
   })
 }
 
-async function alter(ddl: Ddl, { kind, subname, conninfo = '', options }: AlterSubscriptionStmt): Promise<string> {
-  const name = subname!
+async function alter(ddl: Ddl, node: AlterSubscriptionStmt): Promise<string> {
+  const { kind, conninfo = '', options } = node
+  const name = node.subname!
   const found = await find(ddl, name)
   if (found === undefined) throw missing(name)
+  if (kind === 'ALTER_SUBSCRIPTION_REFRESH' || node.publication !== undefined) {
+    await refresh(ddl, node, found)
+    return 'ALTER SUBSCRIPTION'
+  }
   const { isEnabled, slot, ...others } = optionsOf(options)
   const drops = slot === null && isEnabled === undefined && Object.keys(others).length === 0
   if (kind === 'ALTER_SUBSCRIPTION_ENABLED') {
@@ -173,8 +199,88 @@ async function alter(ddl: Ddl, { kind, subname, conninfo = '', options }: AlterS
   } else if (kind === 'ALTER_SUBSCRIPTION_OPTIONS' && drops) {
     if (found.isEnabled) throw sqlError('55000', 'cannot set slot_name = NONE for enabled subscription')
     await update(ddl, name, 'slot = NULL')
-  } else throw notSupported('ALTER SUBSCRIPTION other than ENABLE, DISABLE, CONNECTION and SET (slot_name = NONE)')
+  } else throw notSupported('ALTER SUBSCRIPTION ... SKIP, or SET of anything but slot_name = NONE,')
   return 'ALTER SUBSCRIPTION'
+}
+
+/** REFRESH, SET, ADD and DROP PUBLICATION. */
+async function refresh(ddl: Ddl, node: AlterSubscriptionStmt, found: Found): Promise<void> {
+  const name = node.subname!
+  const isPlain = node.kind === 'ALTER_SUBSCRIPTION_REFRESH'
+  const options = new Map([['copy_data', true]])
+  if (!isPlain) options.set('refresh', true)
+  for (const element of (node.options ?? []).map((option) => (option as { DefElem: DefElem }).DefElem)) {
+    if (!options.has(element.defname!))
+      throw sqlError('42601', `unrecognized subscription parameter: "${element.defname}"`)
+    options.set(element.defname!, truthOf(element))
+  }
+  const publications = publicationsAfter(node, found.publications)
+  const changes = [`publications = ${quoteLiteral(JSON.stringify(publications))}`]
+  if (options.get('refresh') !== false) {
+    const what = isPlain ? 'ALTER SUBSCRIPTION ... REFRESH' : 'ALTER SUBSCRIPTION with refresh'
+    if (!found.isEnabled) throw sqlError('55000', `${what} is not allowed for disabled subscriptions`)
+    preventInBlock(ddl.session, ddl.call, what)
+    const published = await atPublisher(found.connection, (link) => publishedTables(ddl, link, publications))
+    const tables = await refreshed(ddl, name, published, options.get('copy_data')!)
+    changes.push(`tables = ${quoteLiteral(JSON.stringify(tables))}`, `targets = ${targetsOf(tables)}`)
+  }
+  await update(ddl, name, changes.join(', '))
+}
+
+/** What is followed already goes on as it is. A table that has been made anew here is copied like one that is published anew. */
+async function refreshed(
+  ddl: Ddl,
+  name: string,
+  published: readonly FollowedTable[],
+  copies: boolean,
+): Promise<readonly FollowedTable[]> {
+  await addTargets(ddl)
+  // The subscriber commits no rows meanwhile.
+  const own = `FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`
+  const [[noted, oids]] = (await run(
+    ddl,
+    `SELECT tables::text, coalesce(to_json(targets::oid[]::int8[]), '[]')::text ${own} FOR UPDATE`,
+  )) as [[string, string]]
+  const targets = (JSON.parse(oids) as Oid[]).map((oid) => {
+    const table = ddl.editor.relation(oid)
+    return table && { schema: ddl.editor.namespace(table.namespace)!.name, name: table.name }
+  })
+  const followed = renamedAsHere(JSON.parse(noted) as FollowedTable[], targets)
+  const tables: FollowedTable[] = []
+  for (const [schema, table, oid] of published) {
+    const known = findFollowed(followed, { schema, name: table, oid })
+    const target = known && targets[followed.indexOf(known)]
+    const isReplaced = known !== undefined && targets.length > 0 && (target?.schema !== schema || target.name !== table)
+    const full = quoteQualified(schema, table)
+    if (isReplaced && copies && (await run(ddl, `SELECT FROM ${full} LIMIT 1`)).length > 0)
+      throw sqlError('55000', `table ${full} has been made anew, and has rows that its copy may bring again`, {
+        hint: 'TRUNCATE it first, or say WITH (copy_data = false).',
+      })
+    const since = copies && (known === undefined || isReplaced) ? UNCOPIED : known === undefined ? '0/0' : known[3]
+    tables.push(since === undefined ? [schema, table, oid] : [schema, table, oid, since])
+  }
+  return tables
+}
+
+function publicationsAfter(
+  { kind, subname, publication }: AlterSubscriptionStmt,
+  before: readonly string[],
+): readonly string[] {
+  if (publication === undefined) return before
+  const named = publication.map(textOf)
+  const twice = named.find((each, i) => named.indexOf(each) !== i)
+  if (twice !== undefined) throw sqlError('42710', `publication name "${twice}" used more than once`)
+  if (kind === 'ALTER_SUBSCRIPTION_SET_PUBLICATION') return named
+  if (kind === 'ALTER_SUBSCRIPTION_ADD_PUBLICATION') {
+    const known = named.find((each) => before.includes(each))
+    if (known !== undefined) throw sqlError('42710', `publication "${known}" is already in subscription "${subname}"`)
+    return [...before, ...named]
+  }
+  const unknown = named.find((each) => !before.includes(each))
+  if (unknown !== undefined) throw sqlError('42P17', `publication "${unknown}" is not in subscription "${subname}"`)
+  const left = before.filter((each) => !named.includes(each))
+  if (left.length === 0) throw sqlError('42P17', 'cannot drop all the publications from a subscription')
+  return left
 }
 
 async function drop(ddl: Ddl, { subname, missing_ok: mayLack }: DropSubscriptionStmt): Promise<string> {
@@ -221,6 +327,7 @@ interface Found {
   readonly isEnabled: boolean
   readonly connection: string
   readonly slot: string | null
+  readonly publications: readonly string[]
   /** It has never asked the publisher for its tables. */
   readonly isUnconnected: boolean
 }
@@ -236,7 +343,7 @@ async function find(ddl: Ddl, name: string): Promise<Found | undefined> {
     throw sqlError('42501', `the schema "${SUBSCRIPTION_SCHEMA}" does not belong to a superuser`)
   const [row] = await run(
     ddl,
-    `SELECT enabled, connection, slot, tables::text = 'null' FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`,
+    `SELECT enabled, connection, slot, tables::text = 'null', publications::text FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`,
   )
   return (
     row && {
@@ -244,6 +351,7 @@ async function find(ddl: Ddl, name: string): Promise<Found | undefined> {
       connection: row[1] as string,
       slot: row[2] as string | null,
       isUnconnected: row[3] as boolean,
+      publications: JSON.parse(row[4] as string) as string[],
     }
   )
 }
