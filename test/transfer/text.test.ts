@@ -230,6 +230,24 @@ test('what is left out, or taken for NULL, is counted', async () => {
   ])
 })
 
+test('words for nothing are counted where they become NULL, and a second currency is named', async () => {
+  const present = [
+    { name: 'n', type: 'numeric' },
+    { name: 't', type: 'text' },
+  ]
+  const said = describe(await understand(fileOf('n,t\n$5,NA\nN/A,-\n€6,x\n-,y\n'), {}, QUIET, present))
+  expect(said).toContain('are taken for NULL: 2, the first in line 3')
+  expect(said).toContain('n has a cell unlike its others in line 4: "€6"')
+})
+
+test('dates with points begin with the day in arrays and ranges too', async () => {
+  const table = 'CREATE TABLE people (r daterange, a timestamp[])'
+  const text = 'r;a\n[01.02.2024,03.04.2024);{01.02.24 10:11:12.5,2024-05-06}\n'
+  expect((await load(text, {}, table)).rows).toEqual([
+    '("[2024-02-01,2024-04-03)","{""2024-02-01 10:11:12.5"",""2024-05-06 00:00:00""}")',
+  ])
+})
+
 test("a spreadsheet's empty rows and cells stay nothing", async () => {
   const table = 'CREATE TABLE people (a text, b text)'
   expect((await load('a,b\r\nx,y\r\n,\r\n', {}, table)).rows).toEqual(['(x,y)'])

@@ -8,7 +8,7 @@ const ORDERS = { dmy: 'days before months', mdy: 'months before days', ymd: 'yea
 const CELL_WIDTH = 24
 
 export function describe(understood: Understood): string {
-  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks } = understood
+  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks, nothings } = understood
   const { separator, header, above } = layout
   const has = (...types: readonly string[]): boolean => columns.some(({ type }) => types.includes(type))
   const said = [
@@ -23,7 +23,13 @@ export function describe(understood: Understood): string {
     lines.push(`left out above the table: ${above.map((text) => `"${shortened(text)}"`).join(', ')}`)
   if (blanks.count > 0) lines.push(`rows with nothing in them are left out: ${tallied(blanks)}`)
   if (marks.count > 0) lines.push(`cells with ${NULL_MARK} are taken for NULL: ${tallied(marks)}`)
-  const table = columns.map(({ name, type }, i) => [name, type, ...first.map((fields) => shortened(fields[i] ?? ''))])
+  if (nothings.count > 0)
+    lines.push(`cells like N/A or - among numbers, dates or booleans are taken for NULL: ${tallied(nothings)}`)
+  const table = columns.map(({ name, type, typeThere }, i) => [
+    name,
+    typeThere ?? type,
+    ...first.map((fields) => shortened(fields[i] ?? '')),
+  ])
   const widths = (table[0] ?? []).map((_, i) => Math.max(...table.map((row) => row[i]!.length)))
   for (const row of table)
     lines.push(
@@ -32,15 +38,18 @@ export function describe(understood: Understood): string {
         .join('  ')
         .trimEnd()}`,
     )
-  for (const { name, slip } of columns)
-    if (slip !== undefined) lines.push(`${name} is text because of line ${slip.line}: "${shortened(slip.text)}"`)
-  for (const { name } of columns.filter(({ mayBeAddresses }) => mayBeAddresses))
+  for (const { name, slip, typeThere } of columns) {
+    const what = typeThere === undefined ? 'is text because of' : 'has a cell unlike its others in'
+    if (slip !== undefined) lines.push(`${name} ${what} line ${slip.line}: "${shortened(slip.text)}"`)
+  }
+  const made = columns.filter(({ typeThere }) => typeThere === undefined)
+  for (const { name } of made.filter(({ mayBeAddresses }) => mayBeAddresses))
     lines.push(
       `${name} is text because all its cells may be IPv4 addresses: for numbers, make the table first and say --decimal comma`,
     )
-  for (const { name } of columns.filter(({ mayBeVersions }) => mayBeVersions))
+  for (const { name } of made.filter(({ mayBeVersions }) => mayBeVersions))
     lines.push(`${name} is text because all its cells may be versions: for dates, make the table first`)
-  for (const { name } of columns.filter(({ mayBeCodes }) => mayBeCodes))
+  for (const { name } of made.filter(({ mayBeCodes }) => mayBeCodes))
     lines.push(`${name} is text because all its cells may be codes: for another type, make the table first`)
   return lines.join('\n')
 }

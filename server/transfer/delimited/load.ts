@@ -35,7 +35,7 @@ export interface Understood {
   readonly knowsDays: boolean
   /** By column: the order in dates like 01.02.2024. */
   readonly daysWithPoints: readonly DayOrder[]
-  readonly columns: readonly (FoundColumn & { readonly name: string })[]
+  readonly columns: readonly (FoundColumn & { readonly name: string; readonly typeThere: string | undefined })[]
   readonly rows: number
   readonly first: readonly (readonly string[])[]
   /** Whether a row with nothing in it is one of NULLs. */
@@ -44,6 +44,8 @@ export interface Understood {
   readonly blanks: Tally
   /** Cells that are taken for NULL by their mark. */
   readonly marks: Tally
+  /** Cells like N/A, outside columns of text: NULL too. */
+  readonly nothings: Tally
 }
 export interface Tally {
   count: number
@@ -89,6 +91,7 @@ export async function understand(
   const isText = own.map((column) => column !== undefined && TEXT_TYPE.test(column.baseType ?? column.type))
   const blanks: Tally = { count: 0, firstLine: 0 }
   const marks: Tally = { count: 0, firstLine: 0 }
+  const nothings = names.map((): Tally => ({ count: 0, firstLine: 0 }))
   const study = new TableStudy(layout.width)
   const first: string[][] = []
   let rows = 0
@@ -98,22 +101,32 @@ export async function understand(
     study.add(present.length > 0 ? fields.map((field, i) => (isText[i] === true ? '' : field)) : fields, line)
     for (let i = 0; i < fields.length; i++)
       if (fields[i] === NULL_MARK && isMissing(NULL_MARK, inQuotes.includes(i), layout)) note(marks, line)
+      else if (i < nothings.length && fields[i]!.trim() !== '' && isNothing(fields[i]!)) note(nothings[i]!, line)
     if (++rows <= SHOWN_ROWS) first.push(fields)
   }
   progress.end()
+  const conventions = study.conventions(layout.separator, told, present.length === 0)
+  const columns = study.found(names, told).map((found, i) => ({ ...found, name: names[i]!, typeThere: own[i]?.type }))
+  const nulled = nothings.filter(
+    ({ count }, i) => count > 0 && conversionOf(own[i] ?? columns[i]!, conventions, 'dmy') !== undefined,
+  )
   return {
     path,
     encoding,
     layout,
-    conventions: study.conventions(layout.separator, told, present.length === 0),
+    conventions,
     knowsDays: told.days !== undefined || study.showsDays,
     daysWithPoints: study.daysWithPoints(told),
-    columns: study.found(names, told).map((column, i) => ({ ...column, name: names[i]! })),
+    columns,
     rows,
     first,
     keepsBlanks,
     blanks,
     marks,
+    nothings: {
+      count: nulled.reduce((sum, { count }) => sum + count, 0),
+      firstLine: Math.min(...nulled.map(({ firstLine }) => firstLine)),
+    },
   }
 }
 
@@ -231,6 +244,10 @@ const PRINTED_MOMENT = /^(?:-?infinity|\d{4,}-\d\d-\d\d(?: [\d:.]+(?:[-+][\d:]+)
 /** pandas writes 1.0 once a column has a gap. 1.000 is left to be refused: it may be a thousand. */
 const ZERO_FRACTION = /(?<=\d)\.(?!000$)0+$/
 
+/** Arrays and ranges. The server reads their dates in the file's order, which need not be that of dates with points. */
+const HOLDS_DATES = /^(?:(?:date|timestamp)\b.*\]$|(?:date|ts|tstz)(?:multi)?range\b)/
+const DATE_WITH_POINTS = /(?<![\d.:])\d\d?\.\d\d?\.(?:\d{4}|\d\d)(?![\d.])/g
+
 type Convert = (cell: string) => string | undefined
 /** What a type of SQL wants of a cell. */
 function conversion(
@@ -238,6 +255,12 @@ function conversion(
   { decimal, days }: Conventions,
   daysWithPoints: DayOrder,
 ): { readonly take: Convert; readonly what: string } | undefined {
+  if (HOLDS_DATES.test(type))
+    return {
+      take: (cell) =>
+        escaped(cell.replaceAll(DATE_WITH_POINTS, (date) => momentOf(date, days, daysWithPoints)?.text ?? date)),
+      what: 'date',
+    }
   if (type.endsWith(']')) return undefined
   if (/^(smallint|integer|bigint)\b/.test(type))
     return { take: (cell) => numberOf(cell, decimal)?.replace(ZERO_FRACTION, ''), what: 'number' }
