@@ -222,8 +222,14 @@ async function ofFile(client: pg.ClientBase, file: string, options: ImportOption
   }
   if (format !== 'parquet' || (await isPacked(file)))
     throw new ConfigError(`${basename(file)} cannot be imported as it is: ${adviceFor(file)}`)
-  const { metadata, columns } = await describeParquet(file)
-  if (metadata === undefined) return await ofColumns(client, file, columns, options)
+  const { metadata, columns, unwritten } = await describeParquet(file)
+  if (metadata === undefined) {
+    const source = await ofColumns(client, file, columns, options)
+    const lacking = unwritten.map(
+      (name) => `pandas has written no column for its index "${name}": to have it, write the file with index=True`,
+    )
+    return { ...source, remarks: [...(source.remarks ?? []), ...lacking] }
+  }
   return await asEdited(client, { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }, options)
 }
 

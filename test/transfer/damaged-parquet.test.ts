@@ -8,6 +8,7 @@ import { parquetMetadata, parquetReadObjects } from 'hyparquet'
 import { parquetWriteBuffer } from 'hyparquet-writer'
 import { afterAll, expect, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
+import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'alopex-damaged-'))
 const file = join(folder, 'rows.parquet')
@@ -78,4 +79,11 @@ test("fastparquet's false for a column without NULLs is no damage", async () => 
   writeFileSync(file, changed)
   await db.execute(`CREATE TABLE inferred (n int); COPY inferred FROM '${file}' (FORMAT parquet)`)
   expect(await db.query('TABLE inferred')).toEqual([{ n: 4 }, { n: 5 }])
+})
+
+test('an index for which pandas has written no column is named', async () => {
+  const value = '{"index_columns": [{"kind": "range", "name": "id", "start": 1}, {"kind": "range", "name": null}, "n"]}'
+  const columnData = [{ name: 'n', data: [4, 5] }]
+  writeFileSync(file, Buffer.from(parquetWriteBuffer({ columnData, kvMetadata: [{ key: 'pandas', value }] })))
+  expect((await describeParquet(file)).unwritten).toEqual(['id'])
 })

@@ -13,7 +13,12 @@ export interface Described {
   /** Other programs pass the metadata on when they write a file anew. */
   readonly isOwn: boolean
   readonly columns: readonly { readonly name: string; readonly type: string }[]
+  /** Named indexes of evenly spaced integers, for which pandas writes no column. */
+  readonly unwritten: readonly string[]
 }
+
+/** In pandas' note, which is not parsed as JSON: Python writes NaN into it. */
+const NAMED_RANGE = /"kind": ?"range", ?"name": ?"((?:[^"\\]|\\.)*)"/g
 
 export async function describeParquet(path: string): Promise<Described> {
   const file = await openParquet(path)
@@ -24,9 +29,11 @@ export async function describeParquet(path: string): Promise<Described> {
     const digits = typmod === -1 ? '' : NUMERIC_TYPE.typmodOut!(typmod)
     return { name: column.element.name, type: `${NAMES.get(oid)}${digits}${isList === true ? '[]' : ''}` }
   })
+  const noted = (name: string) => file.metadata.key_value_metadata?.find(({ key }) => key === name)?.value
   return {
-    metadata: file.metadata.key_value_metadata?.find(({ key }) => key === METADATA_KEY)?.value,
+    metadata: noted(METADATA_KEY),
     isOwn: /^(?:Alopex|hyparquet)/.test(file.metadata.created_by ?? ''),
     columns,
+    unwritten: Array.from((noted('pandas') ?? '').matchAll(NAMED_RANGE), ([, name]) => name!),
   }
 }
