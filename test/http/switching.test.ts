@@ -1,4 +1,6 @@
 /** Changes of shape that meet what users have set up, or a node that is late. */
+import { mkdirSync, rmdirSync } from 'node:fs'
+import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
@@ -44,6 +46,19 @@ test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS 
   while (!b.said.includes('writes apart')) await sleep(5)
   await untilAnswer(a, "select alopex_set_consistency('cp') is not null", [[true]])
   await untilWriting('cp', a, b)
+})
+
+test('all write on where a node cannot note the way back, as on a full disk', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair('create sequence s')
+  await switchTo('ap', a, b)
+  for (const node of [a, b]) {
+    const obstacle = join(node.folder, 'node.json.new')
+    mkdirSync(obstacle)
+    await expect(ask(a, "select alopex_set_consistency('cp')")).rejects.toThrow('node.json.new')
+    await untilWriting('ap', a, b)
+    rmdirSync(obstacle)
+  }
+  await switchTo('cp', a, b)
 })
 
 test('nodes do not part again without a peer that is not back yet', { timeout: LIMIT_MS }, async () => {

@@ -531,17 +531,22 @@ export class Helm {
       const freezes = this.#freezes
       return (state) => this.#heard(member, state, freezes === this.#freezes)
     })
-    this.#note({})
+    this.#writeAsNoted()
   }
 
   // ── Among peers ────────────────────────────────────────────────────────────────────────────────────────────────
 
+  /** What the disk refuses does not hold. */
   #note(change: Partial<Apart>): void {
-    const apart = { ...this.#identity!.apart!, ...change }
-    this.#identity = { ...this.#identity!, apart }
-    writeIdentity(this.#options.folder, this.#identity)
-    const isOut = apart.isFrozen === true || apart.removed.includes(this.#identity.id)
-    this.#steering.writes = isOut ? 'none' : 'synced tables'
+    const identity = { ...this.#identity!, apart: { ...this.#identity!.apart!, ...change } }
+    writeIdentity(this.#options.folder, identity)
+    this.#identity = identity
+    this.#writeAsNoted()
+  }
+
+  #writeAsNoted(): void {
+    const { id, apart } = this.#identity!
+    this.#steering.writes = apart!.isFrozen === true || apart!.removed.includes(id) ? 'none' : 'synced tables'
   }
 
   #heard(from: Member, state: State, isFresh: boolean): void {
@@ -605,7 +610,9 @@ export class Helm {
       await this.#refusePrepared()
       this.#note({ isFrozen: true, reunion: { given, needsAll } })
     } catch (error) {
-      this.#note({})
+      // A note that has failed at its last step is there all the same. A full disk fails at the first.
+      if (readIdentity(this.#options.folder)?.apart?.reunion === undefined) this.#writeAsNoted()
+      else this.#note({})
       throw asSqlError(error)
     }
     // A failure ends the process.
