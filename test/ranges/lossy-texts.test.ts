@@ -36,3 +36,9 @@ test.each(['German, MDY', 'SQL, YMD', 'German, DMY'])('a walk follows edges of d
     insert into e values ('2024-01-02', '2024-02-03'), ('2024-02-03', '2024-05-06')`)
   expect(await db.ask("select count(*) from alopex_graph_traverse('e', '2024-01-02', 3)")).toBe('3\nSELECT 1')
 })
+
+test('a walk over arrays says that it is not supported', async () => {
+  const db = await openLossy()
+  await db.ask("create table e as select '{1}'::int[] source, '{2}'::int[] target")
+  expect(await db.ask("select * from alopex_graph_traverse('e', '{1}')")).toContain('0A000')
+})

@@ -109,6 +109,7 @@ BEGIN
   IF max_edges NOT BETWEEN 0 AND 1000000 THEN RAISE invalid_parameter_value USING MESSAGE = 'max_edges must be from 0 to 1000000'; END IF;
   EXECUTE pg_catalog.format('SELECT pg_catalog.format_type(pg_catalog.pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
     source_column, target_column, edges) INTO node_type;
+  IF node_type LIKE '%[]' AND max_depth > 0 THEN RAISE feature_not_supported USING MESSAGE = 'a graph whose nodes are arrays is not supported'; END IF;
   has_one_spelling := node_type IN ('smallint', 'integer', 'bigint', 'uuid', 'text', 'character varying') AND NOT EXISTS (
     SELECT FROM pg_catalog.pg_attribute a WHERE a.attrelid = edges AND a.attname IN (source_column, target_column)
       AND a.attcollation NOT IN (0, ${DEFAULT_COLLATION})
