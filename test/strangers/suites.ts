@@ -131,6 +131,20 @@ export const SUITES: readonly Suite[] = [
     read: unittest,
   },
   {
+    name: 'gitea',
+    what: 'Gitea 1.25: installed, its API and pages, all tables made anew',
+    needs: ['curl', 'git'],
+    conda: ['gitea=1.25.5'],
+    read: checks,
+  },
+  {
+    name: 'clients-18',
+    what: "PostgreSQL 18's psql, pg_dump, pgbench, vacuumdb and reindexdb",
+    needs: [],
+    conda: ['postgresql=18.6'],
+    read: checks,
+  },
+  {
     name: 'prefect',
     what: 'Prefect 3.6: all migrations up and down, its API over 10,000 runs',
     needs: [],
