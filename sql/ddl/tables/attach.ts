@@ -266,6 +266,14 @@ function adopt(ddl: Ddl, parent: RelationRow, child: RelationRow): void {
     merged.set(column.name, { ...own, inheritance: { ...withParent(own), ...(isPartition ? { local: false } : {}) } })
   }
   const columns = columnsIn(parent, child)
+  // A dump gives a child its parent's expression, and a partition its own.
+  for (const { name, generated, dropped, default: expression } of isPartition ? [] : parent.columns)
+    if (
+      generated !== undefined &&
+      !dropped &&
+      !sameExpression(findColumn(child, name)!.default!, inChild(expression!, columns))
+    )
+      throw sqlError('42804', `column "${name}" in child table has a conflicting generation expression`)
   const checks = new Map<Oid, ConstraintRow>()
   for (const constraint of parent.constraints) {
     if (constraint.type !== 'c' || constraint.noInherit === true) continue

@@ -22,7 +22,7 @@ import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { functionCall } from '../../plan/calls.ts'
 import type { Expression } from '../../plan/expression.ts'
-import { some } from '../../plan/walk.ts'
+import { sameExpression, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { binder, claimRelationName, type Ddl, qualifiedName } from '../context.ts'
@@ -240,7 +240,14 @@ export function nextvalOf(
 /** The column with its default, generation expression or sequence. `table` has all columns (defaults may be missing). */
 export async function finishColumn(ddl: Ddl, table: RelationRow, draft: ColumnDraft): Promise<ColumnRow> {
   const { row } = draft
-  if (draft.bound !== undefined) return { ...row, default: draft.bound }
+  if (draft.bound !== undefined) {
+    // It may repeat its parent's.
+    if (draft.generated !== undefined && !sameExpression(draft.bound, bindGenerated(ddl, table, row, draft.generated)))
+      throw sqlError('42611', `child column "${row.name}" specifies generation expression`, {
+        hint: 'Omit the generation expression in the definition of the child table column to inherit the generation expression from the parent table.',
+      })
+    return { ...row, default: draft.bound }
+  }
   if (draft.default !== undefined) {
     const expression = bindDefault(ddl, row, draft.default)
     return expression === undefined ? row : { ...row, default: expression }

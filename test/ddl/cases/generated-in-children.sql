@@ -36,3 +36,8 @@ select * from r where a = 1 and b = 2;
 create table g (a int, b int generated always as (a * 2) stored);
 create table plain (a int, b int);
 alter table plain inherit g;
+create table other (b int generated always as (a * 3) stored, a int);
+alter table other inherit g;
+create table same (b int generated always as (a * 2) stored, a int);
+alter table same inherit g;
+create table own (b int generated always as (a * 3) stored) inherits (g);
