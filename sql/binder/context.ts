@@ -102,6 +102,8 @@ export function mention(
 /** What a place in the text was taken for, where the catalog decides it (senses.ts). `location` is -1 where nothing is written. */
 export type Sense = { readonly location: number } & (
   | { readonly kind: 'reference' | 'star' | 'implied'; readonly columns: readonly MeantColumn[] }
+  /** What an output column or an XML element is called: to_json shows it. It has a place where no AS says it; a star's share that. */
+  | { readonly kind: 'title'; readonly name: string }
   /** Of a user's type. */
   | { readonly kind: 'literal'; readonly type: Oid; readonly value: Value }
   /** A literal of any type: settings and the search path may have a say in it. */

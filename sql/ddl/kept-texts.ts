@@ -19,6 +19,7 @@ import { mayUseSchema, schemaDenied } from '../catalog/privileges/privileges.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
 import { type ObjectAddress, references } from '../catalog/system-tables/virtual-depend.ts'
 import { parse } from '../parser/parser.ts'
+import type { Token } from '../parser/tokens.js'
 import type { Query } from '../plan/query.ts'
 import { routineContext } from '../routines/sql-language.ts'
 import { bindContext } from '../session/statement.ts'
@@ -38,6 +39,7 @@ import {
   nameEdit,
   operatorEdits,
   type Placed,
+  titleEdit,
   wordsOf,
 } from './text-edits.ts'
 import { dependsOnSession, type Literal, namesIn, plainContext, plainEdit } from './text-literals.ts'
@@ -50,6 +52,7 @@ interface Meaning {
   readonly names: readonly Named[]
   readonly columns: readonly Placed<Extract<Sense, { columns: unknown }>>[]
   readonly literals: readonly Placed<Extract<Sense, { kind: 'literal' }>>[]
+  readonly titles: readonly Placed<Extract<Sense, { kind: 'title' }>>[]
   /** Each with the names that it held then. */
   readonly constants: readonly Placed<Literal & { readonly named: string }>[]
 }
@@ -110,6 +113,7 @@ function meaningOf(ddl: Ddl, b: BindContext, text: string, work: (b: BindContext
       .map((each) => ({ ...each, ...nameOf(b.catalog, each) })),
     columns: placed.filter((each) => 'columns' in each),
     literals: placed.filter((each) => each.kind === 'literal'),
+    titles: placed.filter((each) => each.kind === 'title'),
     constants: placed
       .filter((each) => each.kind === 'constant')
       .map((each) => ({ ...each, named: namesIn(ddl, b.catalog, each) })),
@@ -396,8 +400,10 @@ function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouche
       return nameEdit(kept.text, tokens, each, { schema: 'pg_catalog', name: each.name }) ?? []
     })
   const needed = [...nameEdits(editor, kept.text, renamed), ...labels, ...inLiterals]
-  const wordings = [[], references, [...references, ...stars], calls].map((more) =>
-    edited(kept.text, [...needed, ...more]),
+  const titles = titleEdits(editor, tokens, meant, renamed)
+  const spellings = [[], references, [...references, ...stars], calls]
+  const wordings = [titles, []].flatMap((first) =>
+    spellings.map((more) => edited(kept.text, [...first, ...needed, ...more])),
   )
   const text = [...new Set(wordings)].find((each) => {
     const now = tryReading(kept, each, under)
@@ -405,6 +411,21 @@ function follow(ddl: Ddl, kept: Kept, meant: Meaning, { under, relabel, isTouche
   })
   if (text !== undefined && text !== kept.text) kept.store(text)
   return text !== undefined
+}
+
+/** Output columns keep what they were called where that came from something that has been renamed. */
+function titleEdits(catalog: Catalog, tokens: readonly Token[], meant: Meaning, renamed: readonly Named[]): Edit[] {
+  const nameNow = ({ relation, number, name }: MeantColumn): string =>
+    (relation && catalog.relation(relation)?.columns.find((each) => each.number === number && !each.dropped)?.name) ||
+    name
+  const stars = meant.columns.filter(({ kind }) => kind === 'star')
+  const gone = new Set(renamed.filter((each) => nameOf(catalog, each).name !== each.name).map(({ name }) => name))
+  return meant.titles.flatMap(({ at, name }) => {
+    const star = stars.find((each) => each.at === at)
+    if (star === undefined) return gone.has(name) ? titleEdit(tokens, at, name) : []
+    const column = star.columns.find((each) => each.name === name)
+    return column === undefined || nameNow(column) === name ? [] : columnEdits(tokens, star, undefined, nameNow)
+  })
 }
 
 /** What is spelled out names more: columns for `*`, types for arguments. */

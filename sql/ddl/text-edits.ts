@@ -4,7 +4,7 @@
  *
  *     select *, v, f(1) from t    →    select t.a, t.b, g.v, f((1)::pg_catalog."numeric") from t
  */
-import type { Mention, Sense } from '../binder/binder.ts'
+import type { MeantColumn, Mention, Sense } from '../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { parameterNames } from '../catalog/print/routine-text.ts'
@@ -171,6 +171,7 @@ export function columnEdits(
   tokens: readonly Token[],
   { kind, at, columns }: Placed<Extract<Sense, { columns: unknown }>>,
   routine: string | undefined,
+  nameNow = (column: MeantColumn): string => column.name,
 ): Edit[] {
   const dotted = dottedAt(tokens, at)
   if (dotted === undefined) return []
@@ -181,12 +182,41 @@ export function columnEdits(
     return first < last || number === 0 ? [] : [inserted(at, prefix(source === 'param' ? routine : alias))]
   }
   const written = tokens.slice(first, last).map(({ text }) => text)
-  const list = columns.map(({ alias, name }) => (written.join('') || prefix(alias)) + quoteIdentifier(name))
+  const list = columns.map((column) => {
+    const title = nameNow(column) === column.name ? '' : ` AS ${quoteIdentifier(column.name)}`
+    return (written.join('') || prefix(column.alias)) + quoteIdentifier(nameNow(column)) + title
+  })
   // Nothing need stand between `*` and the words around it.
   const to = endOf(tokens[last]!)
   const before = tokens[first - 1]?.kind === 'word' && endOf(tokens[first - 1]!) === at ? ' ' : ''
   const after = tokens[last + 1]?.kind === 'word' && tokens[last + 1]!.at === to ? ' ' : ''
   return [{ from: at, to, text: before + list.join(', ') + after }]
+}
+
+const AFTER_TARGET = new Set(
+  ', ; ) ] end from where group having window order limit offset fetch for union intersect except on returning'.split(
+    ' ',
+  ),
+)
+
+/** `AS name` behind the output expression that begins there. */
+export function titleEdit(tokens: readonly Token[], at: number, name: string): Edit[] {
+  const first = tokens.findIndex((token) => token.at === at)
+  if (first < 0) return []
+  let last = first
+  for (let depth = 0, i = first; i < tokens.length; last = i++) {
+    const before = tokens[i - 1]?.text.toLowerCase()
+    const word = before === '.' || before === 'within' ? '' : tokens[i]!.text.toLowerCase()
+    if (depth === 0 && AFTER_TARGET.has(word)) break
+    if (word === '(' || word === '[' || word === 'case') depth++
+    else if (word === ')' || word === ']' || word === 'end') depth--
+  }
+  return [
+    inserted(
+      endOf(tokens[last]!),
+      ` AS ${quoteIdentifier(name)}${tokens[last + 1]?.at === endOf(tokens[last]!) && tokens[last + 1]!.kind === 'word' ? ' ' : ''}`,
+    ),
+  ]
 }
 
 /** A call's arguments, cast to what the function takes. */

@@ -68,6 +68,7 @@ function namedValues(b: BindContext, node: XmlExpr, of: 'attribute' | 'element',
     if (of === 'attribute' && seen.has(name))
       throw errorAt(b, '42601', `XML attribute name "${name}" appears more than once`, location)
     seen.add(name)
+    b.mentions?.push({ kind: 'title', location: given === undefined ? (location ?? -1) : -1, name: written })
     return [constant(name), value]
   })
 }

@@ -183,15 +183,19 @@ export class TargetList {
   /** A ResTarget; stars become several. */
   add(node: Node): void {
     if (!('ResTarget' in node)) throw notSupported('this output expression')
-    const { val, name } = node.ResTarget
+    const { val, name, location = -1 } = node.ResTarget
     const star = starOf(val!)
     if (star !== undefined) {
-      for (const column of expandStar(this.#b, this.#scope, star))
+      for (const column of expandStar(this.#b, this.#scope, star)) {
+        this.#b.mentions?.push({ kind: 'title', location: star.location ?? -1, name: column.name })
         this.push(column.name, located({ ...column.expression }, star.location))
+      }
       return
     }
     const expression = bindExpression(this.#b, this.#scope, val!)
-    this.push(name ?? columnName(val!), expression)
+    const title = name ?? columnName(val!)
+    this.#b.mentions?.push({ kind: 'title', location: name === undefined ? location : -1, name: title })
+    this.push(title, expression)
   }
 
   push(name: string, expression: Expression, junk = false): number {
