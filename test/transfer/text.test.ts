@@ -230,6 +230,23 @@ test('what is left out, or taken for NULL, is counted', async () => {
   ])
 })
 
+test.each([
+  ['day;amount (EUR, net)\n01.02.2024;1,50\n13.02.2024;22,75\n', 'day date, amount_eur_net numeric'],
+  ['name, first\tcity, state\nDoe, J\tAustin, TX\n', 'name_first text, city_state text'],
+  ['name,tags (a;b)\nann,x;y\nbob,y;z\n', 'name text, tags_a_b text'],
+  ['a,\tb\nx,\ty\n', 'a text, b text'],
+])('a header with two marks: %j', async (text, types) => {
+  expect((await load(text)).types).toBe(types)
+})
+
+test('a file that Windows-1252 would garble is refused', async () => {
+  const holding = (cell: string) => load(Buffer.from(`a,b\n${cell},1\n`, 'latin1'))
+  await expect(holding('Wroc\xb3aw')).rejects.toThrow('--encoding windows-1250')
+  await expect(holding('M\x9fller')).rejects.toThrow('macintosh')
+  expect((await holding('m\xb3pro \x8akoda')).rows).toEqual(['("m³pro Škoda",1)'])
+  await expect(load(Buffer.from('fffe000061000000', 'hex'))).rejects.toThrow('UTF-32')
+})
+
 test('words for nothing are counted where they become NULL, and a second currency is named', async () => {
   const present = [
     { name: 'n', type: 'numeric' },

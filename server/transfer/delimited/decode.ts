@@ -45,6 +45,8 @@ export async function encodingOf(path: string): Promise<Encoding> {
 /** undefined: it is not in UTF-16. */
 export async function utf16Of(path: string): Promise<Encoding | undefined> {
   const head = await headOf(path, HEAD_BYTES)
+  if (/^(?:fffe0000|0000feff)/.test(head.toString('hex', 0, 4)))
+    throw new ConfigError(`${path} is in UTF-32, which is not read: save it as UTF-8`)
   if (head[0] === 0xff && head[1] === 0xfe) return 'utf-16le'
   if (head[0] === 0xfe && head[1] === 0xff) return 'utf-16be'
   // Without a mark: every other byte of such a text is 0.
@@ -54,14 +56,21 @@ export async function utf16Of(path: string): Promise<Encoding | undefined> {
   return undefined
 }
 
+/** What Windows-1252 makes of other Latin sets' letters: Wroc³aw, D¹browa, MŸller, cafŽ. */
+const SIGN_IN_WORD = /[A-Za-z](?<!\b[cdk]?m)[\xb3\xb9][a-z]{2}|[a-z][\x8a\x8e\x9f]|[A-Z][\x8a\x8e\x9f][a-z]/
+
 /** In languages of the West most letters are ASCII: others have whole words without. */
 function requireWestern(path: string, head: Buffer): void {
   const high = head.filter((byte) => byte >= 0x80).length
   const inWords = (head.toString('latin1').match(/[\x80-\xff]{3,}/g) ?? []).join('').length
-  if (inWords <= high / 2) return
-  throw new ConfigError(
-    `${path} is in an old character set of another part of the world; say which, as --encoding windows-1251, shift_jis, gbk or euc-kr`,
-  )
+  if (inWords > high / 2)
+    throw new ConfigError(
+      `${path} is in an old character set of another part of the world; say which, as --encoding windows-1251, shift_jis, gbk or euc-kr`,
+    )
+  if (SIGN_IN_WORD.test(head.toString('latin1')))
+    throw new ConfigError(
+      `${path} is in an old character set, and hardly in Windows-1252; say which, as --encoding windows-1250, macintosh or windows-1252`,
+    )
 }
 
 function* linesOf(bytes: Buffer): Generator<Buffer> {

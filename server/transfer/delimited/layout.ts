@@ -222,8 +222,18 @@ function separatorOf(text: string, isWhole: boolean): string {
 function splitsCellsOf(cut: Cut, { separator, even, share }: Cut): boolean {
   const hasHeaderAbove = even.findIndex(({ line }) => line === cut.even[0]!.line) > 0 && looksLikeHeader(even[0]!)
   if (share > cut.share && hasHeaderAbove) return true
-  if (share < cut.share || cut.separator !== ',' || separator === '|') return false
+  if (share < cut.share) return false
+  if (even[0]!.line <= cut.even[0]!.line && isProseOf(cut.separator, even[0]!, separator)) return true
+  if (cut.separator !== ',' || separator === '|') return false
   return even.every(({ fields }) => fields.every((field) => !field.includes(',') || DECIMAL_COMMA.test(field)))
+}
+
+/** Whether the marks in a first line are part of its names, as in `Day;Amount (EUR, net)`. Nobody types a tab into a name. */
+function isProseOf(mark: string, top: TextRecord, separator: string): boolean {
+  if (top.fields.some((field) => field.trimEnd().endsWith(mark))) return false
+  if (separator === '\t') return true
+  const isSpaced = top.fields.every((field) => !field.replaceAll(', ', '').includes(','))
+  return mark === ',' && isSpaced && looksLikeHeader(top) && top.fields.every((field) => !field.startsWith(' '))
 }
 
 function mostCommon(numbers: readonly number[]): number {
