@@ -40,7 +40,7 @@ test('sequences cycle apart, and subscriptions say that they rest', { timeout: L
     create sequence down increment -2 minvalue 1 maxvalue 9 start 8 cycle`)
   await ask(
     a,
-    `create subscription feed connection 'host=127.0.0.1 port=${a.port}' publication p with (connect = false)`,
+    `create subscription feed connection 'host=127.0.0.1 port=${a.port} dbname=absent' publication p with (connect = false)`,
   )
   await ask(a, 'update alopex_subscription.subscriptions set enabled = true')
   const DEFINED = 'select seqstart, seqincrement, seqmin, seqmax from pg_sequence where seqcycle order by seqrelid'
@@ -50,6 +50,7 @@ test('sequences cycle apart, and subscriptions say that they rest', { timeout: L
   for (const at of [a, b])
     await untilAnswer(at, "select increment_by from pg_sequences where sequencename = 'up'", [['2']])
   expect.soft(await ask(b, RESTING)).toEqual([['feed']])
+  await expect(ask(a, 'drop subscription feed')).rejects.toThrow('"ap"')
   const drawn = async (at: TestServer, name: string) =>
     (await ask(at, `select nextval('${name}') from generate_series(1, 5)`)).join()
   expect([await drawn(a, 'up'), await drawn(b, 'up')]).toEqual(['7,1,3,5,7', '2,4,6,2,4'])

@@ -22,6 +22,7 @@ import { type Link, openLink } from '../../foreign/remote.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { silentSink } from '../../routines/silent-sink.ts'
 import { preventInBlock } from '../../session/control.ts'
+import { checkCommit } from '../../session/nodes/commit-gate.ts'
 import { makeStatement } from '../../session/statement.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
@@ -65,6 +66,7 @@ async function create(ddl: Ddl, node: CreateSubscriptionStmt): Promise<string> {
     const texts = [name, `${isEnabled}`, connection, JSON.stringify(publications), slot, JSON.stringify(tables)]
     await run(ddl, `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.map(quoteLiteral).join(', ')})`)
     await update(ddl, name, `targets = ${targetsOf(tables)}`)
+    requireCommit(ddl)
     const made = await link.query(
       `SELECT lsn FROM pg_create_logical_replication_slot(${quoteLiteral(slot)}, 'pgoutput')`,
     )
@@ -298,11 +300,17 @@ async function drop(ddl: Ddl, { subname, missing_ok: mayLack }: DropSubscription
   if ((await run(ddl, `SELECT FROM ${SUBSCRIPTIONS}`)).length === 0)
     await run(ddl, `DROP TABLE ${SUBSCRIPTIONS}; DROP SCHEMA ${SUBSCRIPTION_SCHEMA}`)
   if (slot === null) return 'DROP SUBSCRIPTION'
+  requireCommit(ddl)
   const hint =
     'Use ALTER SUBSCRIPTION ... DISABLE, and ALTER SUBSCRIPTION ... SET (slot_name = NONE), to leave the slot there.'
   if (await atPublisher(connection, (link) => dropSlot(link, slot), hint))
     notice(ddl, `dropped replication slot "${slot}" on publisher`)
   return 'DROP SUBSCRIPTION'
+}
+
+/** What is done at the publisher cannot be rolled back, so a commit that would be refused is refused before. */
+function requireCommit({ session: { server, transaction } }: Ddl): void {
+  if (server.steering !== undefined) checkCommit(server.steering, transaction)
 }
 
 /** False: there was none. A subscriber that is just starting may take the slot after its reader has been looked for. */
