@@ -89,8 +89,16 @@ export function nameEdit(text: string, tokens: readonly Token[], was: Named, now
         ? undefined
         : { from: was.at, to: was.at + was.name.length, text: ` ${inSchema(now)} ` }
     }
-    case 'function':
-      return isName(tokens[last]!) && tokens[last + 1]?.text === '(' ? put(tokens[last], whole, was.at) : undefined
+    case 'function': {
+      if (!isName(tokens[last]!)) return undefined
+      if (tokens[last + 1]?.text === '(') return put(tokens[last], whole, was.at)
+      // `person.full_name` has no place for a schema.
+      const row = text.slice(was.at, tokens[last]!.at)
+      const isInner = tokens[last + 1]?.text === ')' && tokens[last + 2]?.text === '.'
+      return first < last && !isInner && now.schema !== undefined
+        ? put(tokens[last], `${whole}(${row}*)`, was.at)
+        : undefined
+    }
     case 'type':
       return isName(tokens[last]!) ? put(tokens[last], whole, was.at) : undefined
     case 'relation': {

@@ -102,7 +102,10 @@ export function bindCall(b: BindContext, scope: Scope, node: FuncCall, bound?: r
   // A type's name as a function is a cast, unless a function takes just this type (func_get_detail).
   if (plain && args.length === 1 && (match.kind !== 'found' || !isExact(b, match.row.oid, types))) {
     const cast = castCall(b, schema, name, args[0]!, match.kind === 'found' ? match.row.argTypes[0] : undefined)
-    if (cast !== undefined) return cast
+    if (cast !== undefined) {
+      if (bound === undefined) mention(b, 'type', typeForCall(b, schema, name)!.oid, location)
+      return cast
+    }
   }
   if (match.kind !== 'found') {
     // f(x) may be a column of x.
