@@ -671,9 +671,11 @@ export class Node implements Cluster {
     const { failure } = this.#recovery
     if (failure instanceof DiskStalled)
       return Promise.reject(sqlError('57P03', `this node takes no part in its cluster for now: ${failure.message}`))
-    if (failure instanceof EngineError)
-      return Promise.reject(toSqlError(new KvError({ kind: 'engine', reason: failure.reason }, failure.message)))
-    return this.#lines.toPrimary(caller)
+    if (!(failure instanceof EngineError)) return this.#lines.toPrimary(caller)
+    const error = toSqlError(new KvError({ kind: 'engine', reason: failure.reason }, failure.message)) as SqlError
+    if (!this.#agreement.isDistributed) return Promise.reject(error)
+    const hint = 'Until its store takes writes again this node reads nothing either: use another one.'
+    return Promise.reject(sqlError(error.code, error.message, { ...error.fields, hint }))
   }
   callReplica(caller: Caller): Promise<Line | undefined> {
     return this.#lines.toReplica(caller)
