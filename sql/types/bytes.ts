@@ -45,6 +45,8 @@ class GrowingByteWriter implements ResettableByteWriter {
   }
 
   private grow(needed: number): void {
+    // Such a length would go on into the buffer that all connections' answers share.
+    if (!Number.isInteger(needed)) throw new TypeError('a value is not of the type that it is written as')
     const bigger = Buffer.allocUnsafe(Math.max(needed, this.buffer.length * 2))
     this.buffer.copy(bigger, 0, 0, this.length)
     this.buffer = bigger
@@ -54,7 +56,8 @@ class GrowingByteWriter implements ResettableByteWriter {
   reserve(n: number): number {
     const at = this.length
     const end = at + n
-    if (end > this.buffer.length) this.grow(end)
+    // Also for NaN, which a value of the wrong type brings.
+    if (!(end <= this.buffer.length)) this.grow(end)
     this.length = end
     return at
   }

@@ -108,3 +108,10 @@ test('a value that cannot be written takes its row back', () => {
   expect(() => new RowShape(fields, [], rowDescription(fields, [])).write(to, ['x', 'y'], context)).toThrow('no')
   expect(to.toBuffer().toString()).toBe('before')
 })
+
+test('a value of another type leaves no length that is none', () => {
+  const fields = [field('a', TEXT)]
+  const to = createByteWriter()
+  expect(() => new RowShape(fields, [], rowDescription(fields, [])).write(to, [5], context)).toThrow(TypeError)
+  expect(to.length).toBe(0)
+})
