@@ -48,6 +48,14 @@ test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS 
   await untilWriting('cp', a, b)
 })
 
+test('a member starts where it cannot write its notes, as on a full disk', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair('create sequence s')
+  await b.stop()
+  mkdirSync(join(b.folder, 'node.json.new'))
+  await b.start()
+  await untilWriting('cp', a, b)
+})
+
 test('all write on where a node cannot note the way back, as on a full disk', { timeout: LIMIT_MS }, async () => {
   const { a, b } = await pair('create sequence s')
   await switchTo('ap', a, b)

@@ -58,8 +58,12 @@ export function readIdentity(folder: string): Identity | undefined {
 
 export function writeIdentity(folder: string, identity: Identity): void {
   const path = join(folder, FILE)
-  writeFileSync(`${path}.new`, `${JSON.stringify(identity, undefined, 2)}\n`, { mode: 0o600, flush: true })
-  renameSync(`${path}.new`, path)
+  const text = `${JSON.stringify(identity, undefined, 2)}\n`
+  // A node starts, and takes back what it could not note, on a full disk too.
+  if (!existsSync(path) || readFileSync(path, 'utf8') !== text) {
+    writeFileSync(`${path}.new`, text, { mode: 0o600, flush: true })
+    renameSync(`${path}.new`, path)
+  }
   // A member that forgot its cluster in a power cut would take writes on its own.
   const entries = openSync(folder, 'r')
   try {

@@ -531,7 +531,7 @@ export class Helm {
       const freezes = this.#freezes
       return (state) => this.#heard(member, state, freezes === this.#freezes)
     })
-    this.#writeAsNoted()
+    this.#note({})
   }
 
   // ── Among peers ────────────────────────────────────────────────────────────────────────────────────────────────
@@ -541,12 +541,8 @@ export class Helm {
     const identity = { ...this.#identity!, apart: { ...this.#identity!.apart!, ...change } }
     writeIdentity(this.#options.folder, identity)
     this.#identity = identity
-    this.#writeAsNoted()
-  }
-
-  #writeAsNoted(): void {
-    const { id, apart } = this.#identity!
-    this.#steering.writes = apart!.isFrozen === true || apart!.removed.includes(id) ? 'none' : 'synced tables'
+    const { id, apart } = identity
+    this.#steering.writes = apart.isFrozen === true || apart.removed.includes(id) ? 'none' : 'synced tables'
   }
 
   #heard(from: Member, state: State, isFresh: boolean): void {
@@ -610,9 +606,7 @@ export class Helm {
       await this.#refusePrepared()
       this.#note({ isFrozen: true, reunion: { given, needsAll } })
     } catch (error) {
-      // A note that has failed at its last step is there all the same. A full disk fails at the first.
-      if (readIdentity(this.#options.folder)?.apart?.reunion === undefined) this.#writeAsNoted()
-      else this.#note({})
+      this.#note({})
       throw asSqlError(error)
     }
     // A failure ends the process.
