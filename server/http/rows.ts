@@ -147,7 +147,8 @@ const FORMULA = /^\s*[=+\-@]|^[\t\r]/
 function cell(text: string | null, isNumber: boolean): string {
   if (text === null) return ''
   const safe = !isNumber && FORMULA.test(text) ? `'${text}` : text
-  return safe === '' || /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
+  // Alone in its line, `\.` ends the data for COPY.
+  return safe === '' || safe === '\\.' || /[",;\t\r\n]/.test(safe) ? `"${safe.replaceAll('"', '""')}"` : safe
 }
 
 export class StreamedRows implements Reader {

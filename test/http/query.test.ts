@@ -208,6 +208,10 @@ describe('streams', () => {
     expect(text).toBe(`'=a,b,c,d,e,f,g\n-1,'=1+1,"",,"x,""y""\n",' @z,"a;=b"\n`)
   })
 
+  test('CSV quotes what would end a COPY', async () => {
+    expect((await query("select '\\.' a", [], { accept: 'text/csv' })).text).toBe('a\n"\\."\n')
+  })
+
   test('an early error has its status, a late one breaks the answer off', async () => {
     const accept = { accept: 'application/x-ndjson' }
     expect((await query('select 1 / 0', [], accept)).status).toBe(400)
