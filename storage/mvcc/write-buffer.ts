@@ -60,6 +60,8 @@ interface Lane {
 interface Leaf {
   readonly entries: Uint32Array
   count: number
+  /** Its first key, once a search has asked: that saves a visit to the entry's chunk, and strings compare sooner. */
+  first: Key | undefined
 }
 
 /** Chunks of ended transactions, for the next ones: V8 answers every few megabytes of new buffers with a full collection. */
@@ -90,7 +92,7 @@ function twiceAsLong(numbers: Uint32Array<ArrayBuffer>): Uint32Array<ArrayBuffer
   return bigger
 }
 
-const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0 })
+const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0, first: undefined })
 
 /** What a transaction had written at some time. */
 export interface WritesMark {
@@ -306,6 +308,7 @@ export class WriteBuffer {
     }
     const { entries } = leaf
     if (this.#slot < leaf.count) entries.copyWithin(this.#slot + 1, this.#slot, leaf.count)
+    if (this.#slot === 0) leaf.first = undefined
     entries[this.#slot] = at
     leaf.count++
   }
@@ -315,6 +318,7 @@ export class WriteBuffer {
     const leaf = this.#leaves[this.#leaf]!
     leaf.entries.copyWithin(this.#slot, this.#slot + 1, leaf.count)
     leaf.count--
+    leaf.first = undefined
     if (leaf.count === 0 && this.#leaves.length > 1) this.#leaves.splice(this.#leaf, 1)
   }
 
@@ -327,8 +331,8 @@ export class WriteBuffer {
     // The last leaf that begins at or below the key.
     while (low < high) {
       const middle = (low + high + 1) >>> 1
-      const order = this.#compare(key, this.#leaves[middle]!.entries[0]!)
-      if (order >= 0) low = middle
+      const each = this.#leaves[middle]!
+      if (key >= (each.first ??= this.keyOf(each.entries[0]!))) low = middle
       else high = middle - 1
     }
     this.#leaf = low
@@ -633,6 +637,7 @@ export class WriteBuffer {
     for (const leaf of leaves) {
       const { entries, count } = leaf
       leaf.count = 0
+      leaf.first = undefined
       for (let i = 0; i < count; i++) {
         const entry = this.asOf(entries[i]!, writes)
         if (entry !== undefined) entries[leaf.count++] = entry
