@@ -60,8 +60,11 @@ export const DROPPED_RANK = -3
 
 /** An entry of the outbox. Its row is read when it is recorded: triggers of triggers may note changes in another order than they had. */
 export interface Note {
-  /** found: the row was there when its table began to sync, with `values`. check: the table's columns have changed. */
-  readonly operation: 'insert' | 'update' | 'delete' | 'found' | 'check'
+  /**
+   * found: the row was there when its table began to sync, with `values`. check: the table's columns have changed.
+   * expire: it was deleted when its time to live had run out.
+   */
+  readonly operation: 'insert' | 'update' | 'delete' | 'expire' | 'found' | 'check'
   readonly at: number
   /** Those that an update has changed. Of `found`: those that begin to sync or to be counters, unless all do. */
   readonly columns?: readonly string[]
@@ -117,14 +120,26 @@ export function record(
   if (current !== undefined) recordRow(draft, rest, current, rules)
   else if (isThere(draft.shown)) {
     const deleted = rest.findLast(({ operation }) => operation === 'delete')
+    const changes = rest.filter(({ operation }) => operation !== 'check')
+    if (changes.at(-1)?.operation === 'expire') expire(draft, changes)
     // It went unnoted, as with a table that was dropped and made again. That must not empty every peer's: it comes back.
-    if (deleted === undefined) draft.shown = []
+    else if (deleted === undefined) draft.shown = []
     else draft.overwrite(ROW, GONE, deleted.at)
     if (deleted?.otherKey !== undefined) closeCounters(draft, rules)
   }
   const isInUse = (name: string): boolean => rules.has(name) && draft.shown.some(({ column }) => column === name)
   draft.remove(draft.writes.filter(({ column }) => column.startsWith(DROPPED) && isInUse(column.slice(DROPPED.length))))
   return draft.copy
+}
+
+/** The row goes, but any write that did not know of that wins, without a conflict. A change that no tick has seen deletes it as of its time. */
+function expire(draft: Draft, changes: readonly Note[]): void {
+  const written = changes.findLast(({ operation }) => operation !== 'expire')
+  if (written !== undefined) draft.overwrite(ROW, GONE, written.at)
+  else {
+    draft.drop(({ column, value }) => column === ROW && value === THERE)
+    draft.add({ column: ROW, kind: 'value', value: GONE, at: changes[0]!.at, rank: DEFAULT_RANK })
+  }
 }
 
 /** A row starts under its new key with what was counted under the old one. Should the two be joined (spellings.ts), that counts once. */

@@ -165,6 +165,9 @@ export const noteFunction = (): string => `
 CREATE OR REPLACE FUNCTION alopex_sync.note() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
 ${[...TEXT_FORMS].map(([name, value]) => `SET ${name} = '${value}'`).join(' ')} AS $$${NOTE_SOURCE}$$`
 
+/** The trigger's table is alopex.kv, or a partition of it. */
+const IS_KV = "(TG_TABLE_SCHEMA = 'alopex' AND TG_TABLE_NAME ~ '^kv(_[0-9]+)?$')"
+
 export const NOTE_SOURCE = `
 DECLARE
   earlier jsonb;
@@ -174,6 +177,7 @@ DECLARE
   new_key text;
   applying text;
   fields text;
+  removal text := 'delete';
 BEGIN
   IF TG_OP = 'TRUNCATE' THEN
     FOR i IN 2 .. TG_NARGS - 1 LOOP parts := parts || format('to_jsonb(%I) #>> ''{}''', TG_ARGV[i]); END LOOP;
@@ -218,14 +222,20 @@ BEGIN
   IF old_key = new_key THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
     SELECT TG_ARGV[0], new_key, 'update', array_agg(f.key) FROM jsonb_each(later) f
-    WHERE f.value <> earlier -> f.key OR TG_ARGV[0] = '${STORE}' OR (TG_TABLE_SCHEMA = 'alopex' AND TG_TABLE_NAME = 'kv');
+    WHERE f.value <> earlier -> f.key OR TG_ARGV[0] = '${STORE}' OR ${IS_KV};
     RETURN NULL;
+  END IF;
+  -- A key that has run out is not there. Its removal only frees the room: a peer may have put it again.
+  IF TG_OP = 'DELETE' AND ${IS_KV} AND earlier ? 'expires_at' THEN
+    IF pg_typeof(OLD.expires_at) = 'timestamptz'::regtype THEN
+      IF (earlier ->> 'expires_at')::timestamptz <= clock_timestamp() THEN removal := 'expire'; END IF;
+    END IF;
   END IF;
   IF old_key <> new_key THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
     VALUES (TG_ARGV[0], old_key, 'delete', ARRAY[new_key]), (TG_ARGV[0], new_key, 'insert', ARRAY[old_key]);
   ELSIF old_key IS NOT NULL THEN
-    INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], old_key, 'delete');
+    INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], old_key, removal);
   ELSE
     INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], new_key, 'insert');
   END IF;
