@@ -30,6 +30,7 @@ import {
   minus,
   plus,
   type Rule,
+  scaleOf,
   times,
   type Values,
   valueIn,
@@ -83,8 +84,14 @@ export interface Note {
  */
 export type Alteration =
   | { readonly kind: 'renamed'; readonly column: string; readonly to: string }
-  /** `factor`: by which all values were multiplied; 1 where that is not known. */
-  | { readonly kind: 'converted'; readonly column: string; readonly value: string | null; readonly factor: string }
+  /** `factor`: by which all values were multiplied; 1 where that is not known. `scale`: to which the new type rounds numbers. */
+  | {
+      readonly kind: 'converted'
+      readonly column: string
+      readonly value: string | null
+      readonly factor: string
+      readonly scale?: number
+    }
   /** Its type prints the same value in another way. Of a set, the note before has the row as it was. */
   | { readonly kind: 'respelled'; readonly column: string; readonly value: string | null }
   | { readonly kind: 'dropped'; readonly column: string }
@@ -263,9 +270,9 @@ function convert(draft: Draft, alteration: Extract<Alteration, { kind: 'renamed'
     if (rules.has(alteration.to)) draft.restate(column, alteration.to, shown)
     return
   }
-  const [rule, { value, factor }] = [rules.get(column), alteration]
+  const [rule, { value, factor, scale }] = [rules.get(column), alteration]
   if (rule === undefined || !isThere(draft.shown)) return
-  if (rule === 'counter' && isDecimal(shown) && isDecimal(value)) convertCounter(draft, column, value, factor)
+  if (rule === 'counter' && isDecimal(shown) && isDecimal(value)) convertCounter(draft, column, value, factor, scale)
   else if (areEqual(rule, shown, value)) return
   else if (rule === 'set') writeSet(draft, column, value, winnerOf(draft.shown, column)?.at ?? 0, false)
   else if (rule === 'counter') restartCounter(draft, column, value, winnerOf(draft.shown, column)?.at ?? 0, true)
@@ -274,18 +281,22 @@ function convert(draft: Draft, alteration: Extract<Alteration, { kind: 'renamed'
 
 /**
  * A count is scaled by a reset of the difference, which counts once however many peers make it, and gives way to the reset of a later
- * count. The start takes what is left.
+ * count. Each is rounded for itself, so that the column can hold whichever of them meet. The start takes what is left.
  */
-function convertCounter(draft: Draft, column: string, value: string, factor: string): void {
+function convertCounter(draft: Draft, column: string, value: string, factor: string, scale?: number): void {
   let start = value
   for (const each of writesOf(draft.shown, column, 'count')) {
-    const counted = minus(each.value!, lastReset(draft.shown, each)?.value ?? '0')
-    const scaled = factor === '1' ? counted : times(counted, factor, value.split('.')[1]?.length ?? 0)
+    const reset = lastReset(draft.shown, each)
+    const counted = minus(each.value!, reset?.value ?? '0')
+    const isChanged = factor !== '1' || (scale !== undefined && scale < scaleOf(counted))
+    const scaled = isChanged ? times(counted, factor, scale ?? scaleOf(value)) : counted
     start = minus(start, scaled)
-    if (isZero(minus(scaled, counted))) continue
+    // Also one that comes to the same needs its reset: a peer's, of an earlier count, would be taken for it.
+    if (!isChanged) continue
     draft.drop((write) => write.column === column && write.of?.writer === each.writer)
     const of = { writer: each.writer, serial: each.serial }
-    draft.add({ column, kind: 'reset', value: minus(each.value!, scaled), at: each.at, rank: 0, of })
+    const at = reset?.of?.serial === each.serial ? reset.at : each.at
+    draft.add({ column, kind: 'reset', value: minus(each.value!, scaled), at, rank: 0, of })
   }
   if (!areEqual('counter', winnerOf(draft.shown, column)?.value, start)) draft.restate(column, column, start)
 }

@@ -95,11 +95,14 @@ export function plus(a: string, b: string): string {
   return decimalOf(sum, scale)
 }
 
-/** Rounded to `scale` digits after the point. */
+export const scaleOf = (decimal: string): number => decimal.split('.')[1]?.length ?? 0
+
+/** Rounded to `scale` digits after the point; a negative one rounds before it. */
 export function times(a: string, b: string, scale: number): string {
-  const product = BigInt(a.replace('.', '')) * BigInt(b.replace('.', '')) * 10n ** BigInt(scale)
-  const unit = 10n ** BigInt((a.split('.')[1]?.length ?? 0) + (b.split('.')[1]?.length ?? 0))
-  return decimalOf((product + (product < 0n ? -unit : unit) / 2n) / unit, scale)
+  const [digits, zeros] = [Math.max(scale, 0), Math.max(-scale, 0)]
+  const product = BigInt(a.replace('.', '')) * BigInt(b.replace('.', '')) * 10n ** BigInt(digits)
+  const unit = 10n ** BigInt(scaleOf(a) + scaleOf(b) + zeros)
+  return decimalOf(((product + (product < 0n ? -unit : unit) / 2n) / unit) * 10n ** BigInt(zeros), digits)
 }
 
 function decimalOf(units: bigint, scale: number): string {

@@ -61,12 +61,18 @@ export function noteOf({ operation, columns, found, at }: StoredNote): Note {
       ...(columns !== null && { columns }),
       ...(found !== null && { values: new Map(Object.entries(found)) }),
     }
-  const [kind, column, detail, value = null] = columns as [Alteration['kind'], string, string, (string | null)?]
+  const [kind, column, detail, value = null, scale] = columns as [
+    Alteration['kind'],
+    string,
+    string,
+    (string | null)?,
+    string?,
+  ]
   const alteration: Alteration =
     kind === 'renamed'
       ? { kind, column, to: detail }
       : kind === 'converted'
-        ? { kind, column, factor: detail, value }
+        ? { kind, column, factor: detail, value, ...(scale !== undefined && { scale: Number(scale) }) }
         : kind === 'dropped' || kind === 'kept'
           ? { kind, column }
           : { kind, column, value }

@@ -178,7 +178,7 @@ export class SyncedRow {
   /** With the columns that stay here; undefined: no row. */
   get wanted(): Values | undefined {
     const { values } = targetOf(this.#copy, this.table!.rules)
-    return values && new Map([...(this.current ?? this.inherited ?? []), ...values])
+    return values && new Map([...(this.current ?? this.inherited ?? []), ...this.table!.fitted(values)])
   }
 
   /** `formerKey`: of the row whose values it has inherited, which becomes this one. */
@@ -211,7 +211,9 @@ export class SyncedRow {
       return
     }
     const held = formerKey === undefined ? current : this.inherited
-    const changes = new Map([...(values ?? [])].filter(([column, value]) => held?.get(column) !== value))
+    const changes = new Map(
+      [...(values === undefined ? [] : table.fitted(values))].filter(([column, value]) => held?.get(column) !== value),
+    )
     if (changes.size === 0 && (values === undefined) === (current === undefined)) return this.applied(current)
     const stored = await this.#step.attempt(async () => {
       if (held === undefined)

@@ -24,10 +24,14 @@ const BEFORE_WRITING = `SELECT pg_catalog.set_config('alopex_sync.applying', $1,
   pg_catalog.set_config('search_path', pg_catalog.current_setting('alopex_sync.path'), true)`
 const SET_ZONE = "SELECT pg_catalog.set_config('TimeZone', $1, true)"
 
-/** How a column becomes text. A cast would take the blanks of a bpchar without a length ('padded'), or may be a user's ('output'). */
-type Form = 'cast' | 'padded' | 'output'
+/**
+ * How a column becomes text. A cast would take the blanks of a bpchar without a length ('padded'), or may be a user's ('output').
+ * Integers ('whole') are cast too, but read no point.
+ */
+type Form = 'cast' | 'whole' | 'padded' | 'output'
 const formOf = (type: string, typmod: string): string =>
-  `CASE WHEN ${type} >= ${FIRST_USER_OID} THEN 'output' WHEN ${type} = 'bpchar'::regtype AND ${typmod} < 0 THEN 'padded' ELSE 'cast' END`
+  `CASE WHEN ${type} >= ${FIRST_USER_OID} THEN 'output' WHEN ${type} = 'bpchar'::regtype AND ${typmod} < 0 THEN 'padded'
+    WHEN ${type} IN ('int2'::regtype, 'int4'::regtype, 'int8'::regtype) THEN 'whole' ELSE 'cast' END`
 /** The type of the column `a`, and those beneath its domains. */
 const BASES = `WITH RECURSIVE bases (type, typmod, depth) AS (SELECT a.atttypid, a.atttypmod, 0 UNION ALL
   SELECT typbasetype, typtypmod, depth + 1 FROM bases JOIN pg_catalog.pg_type y ON y.oid = type AND typtype = 'd')`
@@ -152,6 +156,7 @@ export class Table {
   readonly #relation: string
   /** All that can be written, but the key's. */
   readonly #columns: readonly string[]
+  readonly #wholeCounters: readonly string[]
   /** The key as the triggers print it. */
   readonly #keyText: string
   readonly #texts: string
@@ -199,11 +204,12 @@ export class Table {
     this.hasLocalParts = hasDependents || this.rules.size < this.#columns.length
     const formIn = (column: string): Form => forms[columns.indexOf(column)]!
     this.padded = this.#columns.filter((column) => formIn(column) === 'padded')
+    this.#wholeCounters = counters.filter((column) => formIn(column) === 'whole')
     const spelled = this.#columns.filter((column) => formIn(column) === 'output')
     // With those, rows that an earlier release has recorded without their blanks, or before ALTER TYPE, are looked at again.
     this.shape = JSON.stringify([trigger, json, columns, types, ...this.padded, ...spelled])
     const textOf = (column: string): string =>
-      formIn(column) === 'cast' ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
+      ['cast', 'whole'].includes(formIn(column)) ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
     const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
     const compared = (column: string): string => quoted(column) + (casts[columns.indexOf(column)] ?? '')
     const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
@@ -212,6 +218,13 @@ export class Table {
     const keyCasts = key.map((column) => nameCasts[columns.indexOf(column)] ?? '')
     this.#isKeyedByNames = keyCasts.some((cast) => cast !== '')
     this.#where = key.map((column, i) => `${compared(column)} ${equals(column)} $${i + 1}${keyCasts[i]}`).join(' AND ')
+  }
+
+  /** A sum has the digits of all that was ever counted, also under an earlier type: 125.00 is an integer's 125. */
+  fitted(values: Values): Values {
+    const longer = this.#wholeCounters.filter((column) => /\.0+$/.test(values.get(column) ?? ''))
+    if (longer.length === 0) return values
+    return new Map([...values, ...longer.map((column) => [column, values.get(column)!.split('.')[0]!] as const)])
   }
 
   /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one, until they are joined (twins.ts). */

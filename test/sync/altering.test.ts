@@ -96,6 +96,26 @@ test('a counter is converted once, with what each peer has counted before and af
   expect(await rowsOf([a, b])).toBe('(1,5.00) (2,5.00)')
 })
 
+test.each([
+  ['whole USING n * 100', '(1,125) (2,200) (3,225)', '(1,127) (2,202) (3,227)'],
+  ['int', '(1,1) (2,2) (3,2)', '(1,3) (2,4) (3,4)'],
+  ['numeric(9,1)', '(1,1.3) (2,2.0) (3,2.3)', '(1,3.3) (2,4.0) (3,4.3)'],
+  ['numeric(9,-1) USING n * 100', '(1,130) (2,200) (3,230)', '(1,130) (2,200) (3,230)'],
+])('a counter with cents goes on as %s', async (how, converted, counted) => {
+  const [a, b] = await pair(`CREATE DOMAIN whole AS bigint;
+    CREATE TABLE t (id int PRIMARY KEY, n numeric(10,2)) WITH (alopex.sync = on, alopex.sync_counters = n)`)
+  await a.sql('INSERT INTO t VALUES (1, 1.25), (2, 1.25), (3, 1)')
+  await inSync(a)
+  await a.sql('UPDATE t SET n = 2 WHERE id > 1')
+  await b.sql('UPDATE t SET n = n + 0.25 WHERE id = 3')
+  await onAll([a, b], `ALTER TABLE t ALTER n TYPE ${how}`)
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe(converted)
+  await onAll([a, b], 'UPDATE t SET n = n + 1')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe(counted)
+})
+
 test('a renamed column keeps what was written under its old name', async () => {
   const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, x int, y int) WITH (alopex.sync = on)')
   await a.sql('INSERT INTO t SELECT i, i, -i FROM generate_series(1, 4) i')

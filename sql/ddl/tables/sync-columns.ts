@@ -3,7 +3,7 @@
  *
  *     rows with changes that no tick has seen, as they are ─▶ the statement ─▶ for each row, in `columns`:
  *                                                                              {renamed, from, to}, {dropped, column}, or
- *                                                                              {converted | respelled | added, column, factor, value}
+ *                                                                              {converted | respelled | added, column, factor, value, (scale)}
  *
  * A tick can then tell what the program wrote from what the statement made of it (replication/sync/copy.ts).
  */
@@ -14,7 +14,7 @@ import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { current, type Ddl, warning } from '../context.ts'
 import { fullName } from '../query.ts'
-import { argumentsOf, declarationOf, keyText, noteRows, runAsSync, textArray, valueText } from './sync.ts'
+import { argumentsOf, declarationOf, fixedScale, keyText, noteRows, runAsSync, textArray, valueText } from './sync.ts'
 
 const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
 /** As in replication/sync/history.ts. */
@@ -131,8 +131,10 @@ export async function noteValues(
   factor = '1',
 ): Promise<void> {
   const [name, , ...key] = argumentsOf(table)!
-  const value = valueText(ddl, table.columns.find((each) => each.name === column && !each.dropped)!)
-  const told = [quoteLiteral(kind), quoteLiteral(column), `trim_scale(${factor})::text`, value]
+  const row = table.columns.find((each) => each.name === column && !each.dropped)!
+  const told = [quoteLiteral(kind), quoteLiteral(column), `trim_scale(${factor})::text`, valueText(ddl, row)]
+  const scale = fixedScale(ddl, row)
+  if (scale !== undefined) told.push(`'${scale}'`)
   await runAsSync(
     ddl,
     `${NOTE} SELECT ${quoteLiteral(name!)}, ${keyText(key)}, 'check', ${textArray(told)} FROM ONLY ${fullName(ddl, table)}`,

@@ -29,6 +29,7 @@ import { silentSink } from '../../routines/silent-sink.ts'
 import { splitIdentifiers } from '../../session/search-path.ts'
 import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
+import { scaleOf } from '../../types/number/numeric-type.ts'
 import { OID } from '../../types/oids.ts'
 import { quoteLiteral, quoteName } from '../../types/text/quote.ts'
 import { requireColumn } from '../alter-target.ts'
@@ -238,12 +239,23 @@ export const keyText = (key: readonly string[]): string =>
   `pg_catalog.to_jsonb(${textArray(key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) #>> '{}'`))})::text`
 
 /** SQL for a column's value as text. It runs with more rights than the table's owner has, so it passes by casts that users have made. */
-export function valueText({ editor }: Ddl, { name, type, typmod }: ColumnRow): string {
+export function valueText(ddl: Ddl, column: ColumnRow): string {
+  const base = ddl.editor.baseType(column.type)
+  const isPadded = base === OID.bpchar && baseTypmod(ddl, column) < 0
+  return base < FIRST_USER_OID && !isPadded ? `${quoted(column.name)}::text` : outputText(quoted(column.name))
+}
+
+/** The digits after the point, of a column that rounds numbers to them. */
+export function fixedScale(ddl: Ddl, column: ColumnRow): number | undefined {
+  const [{ name }, typmod] = [baseType(ddl, column), baseTypmod(ddl, column)]
+  return INTEGERS.includes(name) ? 0 : name === 'numeric' && typmod >= 0 ? scaleOf(typmod) : undefined
+}
+
+function baseTypmod({ editor }: Ddl, { type, typmod }: ColumnRow): number {
   const base = editor.baseType(type)
   let length = typmod
   for (let each = type; each !== base; each = editor.typeRow(each)!.baseType) length = editor.typeRow(each)!.typmod
-  const isPadded = base === OID.bpchar && length < 0
-  return base < FIRST_USER_OID && !isPadded ? `${quoted(name)}::text` : outputText(quoted(name))
+  return length
 }
 
 /** The rows that are there go into the outbox with their values, which counters start from. Of a table that syncs. */

@@ -31,7 +31,7 @@ export function parseNumeric(text: string): Numeric {
 
 const precisionOf = (typmod: number): number => ((typmod - 4) >> 16) & 0xffff
 /** The scale is an 11-bit two's complement number. */
-const scaleOf = (typmod: number): number => (((typmod - 4) & 0x7ff) ^ 1024) - 1024
+export const scaleOf = (typmod: number): number => (((typmod - 4) & 0x7ff) ^ 1024) - 1024
 export const numericTypmod = (precision: number, scale: number): number => ((precision << 16) | (scale & 0x7ff)) + 4
 
 /** By precision, as far as a safe integer can reach it. */
