@@ -92,7 +92,7 @@ export type Alteration =
       readonly factor: string
       readonly scale?: number
     }
-  /** Its type prints the same value in another way. Of a set, the note before has the row as it was. */
+  /** Its type prints the same value in another way, or a set's elements were converted in their places. Of a set, the note before has the row as it was. */
   | { readonly kind: 'respelled'; readonly column: string; readonly value: string | null }
   | { readonly kind: 'dropped'; readonly column: string }
   /** A peer may still have whatever was dropped. `column` is empty. */

@@ -116,6 +116,22 @@ test.each([
   expect(await rowsOf([a, b])).toBe(counted)
 })
 
+test.each([
+  ['numeric(5,1)[] USING s::numeric[]', '{2.0,3.0}'],
+  ["text[] USING translate(s::text, '123', '231')::text[]", '{3,1}'],
+])('an element that is removed stays so when its set becomes %s', async (how, left) => {
+  const [a, b] = await pair(
+    'CREATE TABLE t (id int PRIMARY KEY, s int[]) WITH (alopex.sync = on, alopex.sync_sets = s)',
+  )
+  await a.sql("INSERT INTO t VALUES (1, '{1,2,3}'), (2, '{1,2,3}')")
+  await inSync(a)
+  await b.sql('UPDATE t SET s = s[2:] WHERE id = 1')
+  await onAll([a, b], `ALTER TABLE t ALTER s TYPE ${how}`)
+  await b.sql('UPDATE t SET s = s[2:] WHERE id = 2')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT s::text FROM t')).toEqual([[left], [left]])
+})
+
 test('a renamed column keeps what was written under its old name', async () => {
   const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, x int, y int) WITH (alopex.sync = on)')
   await a.sql('INSERT INTO t SELECT i, i, -i FROM generate_series(1, 4) i')

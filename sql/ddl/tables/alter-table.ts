@@ -289,7 +289,8 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
       throw sqlError('42P16', `cannot alter inherited column "${name}" of relation "${shared.name}"`)
   }
   for (const each of family) for (const { name } of commands) refuseKeyColumn(current(ddl, each), name!, 'alter')
-  const synced = await noteUnseen(ddl, family)
+  const names = commands.map(({ name }) => name!)
+  const synced = await noteUnseen(ddl, family, names)
   await alterTypes(ddl, family, commands)
   for (const each of synced) await noteConverted(ddl, each, commands)
 }

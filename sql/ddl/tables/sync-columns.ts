@@ -19,6 +19,8 @@ import { argumentsOf, declarationOf, fixedScale, keyText, noteRows, runAsSync, t
 const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
 /** As in replication/sync/history.ts. */
 const DROPPED = '........dropped.'
+/** Functions that change an array, or its text, and move nothing in it. */
+const IN_PLACE = ['array_replace', 'initcap', 'lower', 'replace', 'translate', 'upper']
 
 /** A cascade may have taken its key. */
 export const isSyncing = (table: RelationRow): boolean =>
@@ -32,13 +34,18 @@ export const sentColumns = (table: RelationRow): ColumnRow[] =>
     (each) => !each.dropped && each.generated === undefined && !declarationOf(table)!.except.includes(each.name),
   )
 
-/** Before the statement. Gives those of the tables that sync. */
-export async function noteUnseen(ddl: Ddl, family: Iterable<Oid>): Promise<readonly RelationRow[]> {
+/** Before the statement. Gives those of the tables that sync. With a set among `changing`, all rows: its elements are known by their places. */
+export async function noteUnseen(
+  ddl: Ddl,
+  family: Iterable<Oid>,
+  changing: readonly string[] = [],
+): Promise<readonly RelationRow[]> {
   const tables = Array.from(family, (oid) => current(ddl, oid)).filter(isSyncing)
   for (const table of tables) {
     const [name, , ...key] = argumentsOf(table)!
     const unseen = `SELECT o.key FROM alopex_sync.outbox o WHERE o.table_name = ${quoteLiteral(name!)} AND o.stage = 'new'`
-    await runAsSync(ddl, `${noteRows(ddl, table, 'check')} WHERE ${keyText(key)} IN (${unseen})`)
+    const hasSet = changing.some((column) => declarationOf(table)!.sets.includes(column))
+    await runAsSync(ddl, noteRows(ddl, table, 'check') + (hasSet ? '' : ` WHERE ${keyText(key)} IN (${unseen})`))
   }
   return tables
 }
@@ -100,7 +107,7 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
   const table = current(ddl, before.oid)
   if (table.storageId === before.storageId) return
   const key = argumentsOf(table)!.slice(2)
-  const { counters, except } = declarationOf(table)!
+  const { counters, sets, except } = declarationOf(table)!
   for (const command of commands) {
     const column = command.name!
     const using =
@@ -108,15 +115,20 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
     const factor = using === undefined ? '1' : factorOf(using, column)
     if (key.includes(column) && factor !== '1') await requireKnownKeys(ddl, table)
     if ([...key, ...except].includes(column)) continue
-    await noteValues(ddl, table, 'converted', column, factor)
+    const isRespelled = sets.includes(column) && (using === undefined || keepsPlaces(using, column))
+    await noteValues(ddl, table, isRespelled ? 'respelled' : 'converted', column, factor)
     if (factor === '1') continue
     const losesCounts = factor === undefined && counters.includes(column)
+    const losesRemovals = sets.includes(column) && !isRespelled
     warning(
       ddl,
       '01000',
       `"${table.name}" syncs: what peers get of "${column}" before they run this too is converted twice`,
       {
         ...(losesCounts && { detail: 'What they have counted and not sent yet is not converted.' }),
+        ...(losesRemovals && {
+          detail: 'Elements that are removed between the last sync before this and the first after it come back.',
+        }),
         hint: 'Run it on every peer before they sync again.',
       },
     )
@@ -153,6 +165,16 @@ async function requireKnownKeys(ddl: Ddl, table: RelationRow): Promise<void> {
         USING ERRCODE = '0A000', HINT = 'Change its values by UPDATE.';
     END IF; END`
   await runAsSync(ddl, `DO ${quoteLiteral(block)}`)
+}
+
+/** Whether each element of the array stays in its place, if their number does. Of other functions nobody knows: they may sort. */
+function keepsPlaces(node: Node, column: string): boolean {
+  if ('TypeCast' in node) return keepsPlaces(node.TypeCast.arg!, column)
+  if ('CollateClause' in node) return keepsPlaces(node.CollateClause.arg!, column)
+  if ('ColumnRef' in node) return namesOf(node.ColumnRef.fields).at(-1) === column
+  if (!('FuncCall' in node)) return false
+  const { funcname, args: [first] = [] } = node.FuncCall
+  return IN_PLACE.includes(namesOf(funcname).at(-1)!) && first !== undefined && keepsPlaces(first, column)
 }
 
 /** SQL for the number by which an expression multiplies the column, casts and rounding aside; undefined: it does something else. */

@@ -9,7 +9,7 @@ import { typesIn } from '../../catalog/types/parts.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { type Ddl, lockRelation, warning } from '../context.ts'
 import { fullName } from '../query.ts'
-import { argumentsOf, declarationOf, keyText, noteRows, runAsSync } from './sync.ts'
+import { argumentsOf, keyText, runAsSync } from './sync.ts'
 import { isSyncing, noteUnseen, noteValues, sentColumns } from './sync-columns.ts'
 
 /** `label`: the one that is to be renamed. */
@@ -17,9 +17,8 @@ export async function beforeRespelling(ddl: Ddl, types: readonly Oid[], label?: 
   for (const [table] of holdersOf(ddl, types)) await lockRelation(ddl, table.oid, 'access-exclusive')
   for (const [table, columns] of holdersOf(ddl, types)) {
     for (const column of columns) await requireKeysKept(ddl, table, column, label)
-    const hasSet = columns.some(({ name }) => declarationOf(table)!.sets.includes(name))
-    if (hasSet) await runAsSync(ddl, noteRows(ddl, table, 'check'))
-    else await noteUnseen(ddl, [table.oid])
+    const names = columns.map(({ name }) => name)
+    await noteUnseen(ddl, [table.oid], names)
   }
 }
 
