@@ -5,6 +5,7 @@
  *     notes of the outbox + the row as it is ──record──▶ copy ◀──merge── a peer's history
  *                                                         └──targetOf──▶ what the host writes to the table ──▶ shownIn
  */
+import { createHash } from 'node:crypto'
 import {
   byName,
   byStrength,
@@ -360,6 +361,7 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
 function writeSet(draft: Draft, column: string, value: string | null, at: number, isNew: boolean): void {
   const items = itemsOf(value)
   const start = items === undefined ? value : '{}'
+  itemizeStart(draft, column)
   if (winnerOf(draft.shown, column)?.value !== start) draft.overwrite(column, start, at)
   draft.drop(
     (write) => write.column === column && write.kind !== 'value' && (isNew || items?.has(write.value!) !== true),
@@ -369,6 +371,20 @@ function writeSet(draft: Draft, column: string, value: string | null, at: number
   const after = kept.reduce((latest, write) => Math.max(latest, write.at + 1), at)
   for (const item of items ?? [])
     if (!known.has(item)) draft.add({ column, kind: 'item', value: item, at: after, rank: 0 })
+}
+
+/**
+ * What a column held before it became a set is one value. Its elements become items of a writer who is named after that value: every
+ * peer makes the same ones, so that they are nobody's adding, and anybody can remove them.
+ */
+function itemizeStart(draft: Draft, column: string): void {
+  const start = winnerOf(draft.shown, column)
+  const elements = [...(itemsOf(start?.value) ?? [])]
+  if (start === undefined || elements.length === 0) return
+  const origin = originOf(start)
+  const hash = createHash('sha256').update(JSON.stringify([nameOf(origin), column, start.value, start.at]))
+  const items = elements.map((value) => ({ column, kind: 'item', value, at: start.at, rank: 0 }) as const)
+  draft.addAs(`${origin.writer.split('/')[0]}/set_${hash.digest('hex').slice(0, 24)}`, items)
 }
 
 function count(draft: Draft, column: string, by: string, at: number): void {
@@ -419,6 +435,14 @@ export class Draft {
     this.#seen.set(writer, serial)
     const write = { ...content, writer, serial }
     for (const list of [this.writes, this.shown] as Write[][]) list.push(write)
+  }
+
+  /** All that `writer` ever writes. They are shown; a history that has seen them keeps those that it has. */
+  addAs(writer: string, contents: readonly Omit<Write, 'writer' | 'serial'>[]): void {
+    const writes = contents.map((content, i) => ({ ...content, writer, serial: i + 1 }))
+    this.shown = [...this.shown.filter((write) => write.writer !== writer), ...writes]
+    if (!this.#seen.has(writer)) this.writes = [...this.writes, ...writes]
+    this.#seen.set(writer, writes.length)
   }
 
   remove(writes: readonly Write[]): void {

@@ -18,6 +18,18 @@ test('what a column holds when it becomes a counter is its start, ticked or not'
   expect(await agreed(nodes, 'TABLE alopex_conflicts')).toEqual([])
 })
 
+test("what a column holds when it becomes a set is nobody's adding", async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, s text[]) WITH (alopex.sync = on)')
+  await a.sql("INSERT INTO t SELECT generate_series(1, 3), '{x,y,z}'")
+  await inSync(a)
+  for (const node of [a, b]) await node.sql('ALTER TABLE t SET (alopex.sync_sets = s)')
+  await a.sql("UPDATE t SET s = (ARRAY['{x,z}', '{x,y,z,new}', '{}'])[id]::text[]")
+  await b.sql("UPDATE t SET s = '{y,z}'")
+  await inSync(a)
+  expect((await agreed([a, b], 'SELECT s::text FROM t ORDER BY id')).join(' ')).toBe('{z} {y,z,new} {}')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
 test('a counter counts once under a changed key', async () => {
   const [a, b] = await pair(`CREATE EXTENSION citext;
     CREATE TABLE t (id citext PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = 'n')`)
