@@ -237,6 +237,8 @@ test('a number that is drawn during a switch is not given again', { timeout: LIM
   const start = nodeStarter()
   const [a, b] = await Promise.all([start('a'), start('b')])
   await sql(a, 'create sequence tickets')
+  // Too large to be sent, but no difference between the nodes.
+  await sql(a, "create table big (id int primary key, v text); insert into big values (1, repeat('x', 9000000))")
   expect(outcome(await divide(a, urlOf(b)))).toEqual([200, expect.anything()])
   await expect.poll(async () => (await status(a)).partitioned).toBe(false)
   const tickets: unknown[] = []

@@ -208,6 +208,9 @@ export class OwnDatabase {
       )
         return
       await sql.execute("DELETE FROM alopex_sync.outbox WHERE stage <> 'new'")
+      // Every peer has those rows. One that changes is listed again.
+      await sql.execute(`DELETE FROM alopex_sync.unapplied u WHERE code = 'too_large' AND EXISTS (
+        SELECT FROM alopex_sync.rows r WHERE r.table_name = u.table_name AND r.key = u.key AND shown IS NULL)`)
       for (const other of all.toSpliced(place, 1))
         await sql.execute(
           'INSERT INTO alopex_sync.peers (id, writer, acknowledged, sent) SELECT $1, $2, sequence, sequence FROM alopex_sync.node',
