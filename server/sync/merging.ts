@@ -137,6 +137,12 @@ async function noteReshaped(step: Step): Promise<void> {
 }
 
 async function carryOutDecisions(step: Step): Promise<void> {
+  // A write that no tick has seen may take such a decision back (row.ts).
+  const written = await step.sql.query<RowName>(
+    `SELECT DISTINCT ${NAME} FROM alopex_sync.conflicts JOIN alopex_sync.outbox USING (table_name, key)
+     WHERE decision = 'lost' AND stage = 'new' AND operation <> 'check'`,
+  )
+  for (const name of written) await settle(step, name)
   const decided = await step.sql.query<RowName & { write: string; decision: 'kept' | 'lost' }>(
     `SELECT ${NAME}, write, decision FROM alopex_sync.conflicts WHERE decision IS NOT NULL ORDER BY id`,
   )

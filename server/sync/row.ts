@@ -46,6 +46,9 @@ const MESSAGE_LENGTH_MAX = 1000
 /** Of rows that are held together. */
 const TOGETHER_CHARS_MAX = 16 * 2 ** 20
 const OF_ROW = 'table_name = $1 AND key = $2'
+/** A decision for the value that lost is one against the value that was kept then. It must not replace a later write. */
+const STILL_DECIDED = `conflicts.decision = 'kept' OR conflicts.kept IS NOT DISTINCT FROM excluded.kept
+  OR conflicts.kept_at = excluded.kept_at`
 
 /** An update of columns that do not sync, and of those that are generated from them, is no write that could outlive a peer's delete. */
 const staysHere = ({ operation, columns = [] }: Note, { except, rules }: Table): boolean =>
@@ -314,7 +317,8 @@ export class SyncedRow {
       await sql.execute(
         `INSERT INTO alopex_sync.conflicts (table_name, key, write, id, column_name, kept, kept_by, kept_at, lost, lost_by, lost_at)
          VALUES ($1, $2, $3, $4, $5, $6, $7, to_timestamp($8), $9, $10, to_timestamp($11))
-         ON CONFLICT (table_name, key, write) DO UPDATE SET kept = $6, kept_by = $7, kept_at = to_timestamp($8), lost = $9`,
+         ON CONFLICT (table_name, key, write) DO UPDATE SET kept = $6, kept_by = $7, kept_at = to_timestamp($8), lost = $9,
+           decision = CASE WHEN ${STILL_DECIDED} THEN conflicts.decision END`,
         [...this.#name, name, id, column, kept, ...origin(winner), lost, ...origin(loser)],
       )
     }

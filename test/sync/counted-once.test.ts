@@ -30,6 +30,21 @@ test("what a column holds when it becomes a set is nobody's adding", async () =>
   expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
 })
 
+test('a decision replaces no write that came after it', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, v int) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t SELECT generate_series(1, 4), 1')
+  await inSync(a)
+  await a.sql('UPDATE t SET v = 2 WHERE id < 4; DELETE FROM t WHERE id = 4')
+  await sleep(5)
+  await b.sql('UPDATE t SET v = 3')
+  await inSync(a)
+  await a.sql("UPDATE alopex_conflicts SET decision = 'lost'")
+  await a.sql('UPDATE t SET v = 77 WHERE id IN (1, 4); UPDATE t SET v = v WHERE id = 2')
+  await inSync(a)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,77 2,2 3,2 4,77')
+  expect((await agreed([a, b], 'SELECT lost, decision FROM alopex_conflicts ORDER BY key')).join(' ')).toBe('2, ,')
+})
+
 test('a counter counts once under a changed key', async () => {
   const [a, b] = await pair(`CREATE EXTENSION citext;
     CREATE TABLE t (id citext PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = 'n')`)
