@@ -4,8 +4,9 @@
  *
  *     ["1"] gone, to ["2"]   ◀──▶   ["2"] gone, from ["1"], to ["3"]   ◀──▶   ["3"] there, from ["2"]
  */
-import { type Author, type Copy, DEFAULT_RANK, Draft, type Note } from './copy.ts'
-import { type History, REKEYED } from './history.ts'
+import { type Author, type Copy, DEFAULT_RANK, Draft, type Note, type Rules } from './copy.ts'
+import { DROPPED, type History, nameOf, REKEYED, ROW, type Write } from './history.ts'
+import { isThere, valuesOf, winnerOf } from './values.ts'
 
 export type Direction = 'from' | 'to'
 
@@ -23,6 +24,48 @@ export function withKeyChanges(copy: Copy, notes: readonly Note[], author: Autho
       draft.add({ column: mark + otherKey, kind: 'value', value: null, at: 0, rank: DEFAULT_RANK })
   }
   return draft.copy
+}
+
+/** What a row takes along to a new key, beside the values in its table. It is stored as JSON. */
+export interface Baggage {
+  /** Its counters as they were recorded: that must not count again. */
+  readonly counted: readonly (readonly [column: string, value: string | null])[]
+  /** What peers wrote in columns that the table lacks, or does not take. */
+  readonly unseen: readonly Pick<Write, 'column' | 'value' | 'rank' | 'at'>[]
+}
+
+/** undefined: there is none. */
+export function baggageOf(
+  { history: { writes }, shown }: Copy,
+  rules: Rules,
+  except: readonly string[],
+): Baggage | undefined {
+  const held = valuesOf(shown)
+  const counted = [...held].filter(([column]) => rules.get(column) === 'counter')
+  const unseen = [...valuesOf(writes)]
+    .filter(([column]) => !held.has(column) || except.includes(column))
+    .filter(([column]) => winnerOf(writes, DROPPED + column) === undefined)
+    .map(([column, value]) => {
+      const own = writes.filter((write) => write.column === column)
+      const most = (of: 'rank' | 'at'): number => own.reduce((top, write) => Math.max(top, write[of]), own[0]![of])
+      return { column, value, rank: most('rank'), at: most('at') }
+    })
+  return counted.length + unseen.length === 0 ? undefined : { counted, unseen }
+}
+
+/** Of a row that was just recorded under its new key. Where the table has such a column by now, its NULL gives way; another value conflicts. */
+export function withUnseen(copy: Copy, baggage: Baggage | undefined, author: Author): Copy {
+  if (baggage === undefined || baggage.unseen.length === 0 || !isThere(copy.shown)) return copy
+  const draft = new Draft(copy, author)
+  const shown = new Set(copy.shown.map(nameOf))
+  const hidden = copy.history.writes.filter((write) => !shown.has(nameOf(write)))
+  const columns = new Set(baggage.unseen.map(({ column }) => column))
+  // They are of the row that had this key before, unless a peer's change of it is still to be applied.
+  if (!hidden.some(({ column }) => column === ROW)) draft.remove(hidden.filter(({ column }) => columns.has(column)))
+  draft.drop(({ column, value }) => columns.has(column) && value === null)
+  const { shown: left } = draft.copy
+  for (const write of baggage.unseen) draft.add({ ...write, kind: 'value' })
+  return { history: draft.copy.history, shown: left }
 }
 
 export const isRekeyed = ({ writes }: History): boolean => writes.some(({ column }) => column.startsWith(REKEYED))

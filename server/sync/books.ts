@@ -1,5 +1,6 @@
 /** What sync keeps of rows, read and written for many of them at a time: a statement costs more than a row. */
-import type { Alteration, Note } from '../../replication/sync/copy.ts'
+import type { Alteration, Copy, Note } from '../../replication/sync/copy.ts'
+import { readHistory } from '../../replication/sync/message.ts'
 import type { Step } from './ledger.ts'
 
 export interface RowName {
@@ -14,8 +15,10 @@ export interface StoredCopy {
   readonly shown: string | null
 }
 export interface StoredNote {
+  readonly id: number
   readonly operation: Note['operation']
   readonly columns: string[] | null
+  /** Of an insert: the baggage from its former key (baggage.ts). */
   readonly found: Record<string, string | null> | null
   readonly at: number
 }
@@ -50,6 +53,11 @@ export const readCopies = (step: Step, names: readonly RowName[]) =>
     names,
   )
 
+export function copyOf(stored: StoredCopy): Copy {
+  const history = readHistory(JSON.parse(stored.history))
+  return { history, shown: (stored.shown === null ? history : readHistory(JSON.parse(stored.shown))).writes }
+}
+
 /** A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts); an insert's or a delete's, of a changed key. */
 export function noteOf({ operation, columns, found, at }: StoredNote): Note {
   if ((operation === 'insert' || operation === 'delete') && columns !== null)
@@ -82,8 +90,8 @@ export function noteOf({ operation, columns, found, at }: StoredNote): Note {
 export const readNotes = (step: Step, names: readonly RowName[]) =>
   overRows<StoredNote>(
     step,
-    `SELECT key, operation, columns, found, floor(date_part('epoch', written_at) * 1000) AS at
-     FROM alopex_sync.outbox WHERE ${OF_ROWS} AND stage = 'new' ORDER BY id`,
+    `SELECT key, o.id::float8, operation, columns, found, floor(date_part('epoch', written_at) * 1000) AS at
+     FROM alopex_sync.outbox o WHERE ${OF_ROWS} AND stage = 'new' ORDER BY o.id`,
     names,
   )
 

@@ -19,12 +19,14 @@ import {
 } from '../../replication/sync/copy.ts'
 import { backoffMs, HISTORY_BYTES_MAX } from '../../replication/sync/delivery.ts'
 import { areSame, type History, isSame, merge, type Write } from '../../replication/sync/history.ts'
-import { withKeyChanges } from '../../replication/sync/key-changes.ts'
+import { withKeyChanges, withUnseen } from '../../replication/sync/key-changes.ts'
 import { hasOtherKeyOrder, withKeyOrder } from '../../replication/sync/key-order.ts'
-import { printHistory, readHistory } from '../../replication/sync/message.ts'
+import { printHistory } from '../../replication/sync/message.ts'
 import { joinCopies } from '../../replication/sync/spellings.ts'
-import { areEqual, isThere, type Values, valuesOf } from '../../replication/sync/values.ts'
+import { areEqual, isThere, type Values } from '../../replication/sync/values.ts'
+import { type Departure, Moves, sendAhead, withCarried } from './baggage.ts'
 import {
+  copyOf,
   Entries,
   idOf,
   noteOf,
@@ -81,6 +83,7 @@ export class SyncedRow {
   #before = NO_COPY
   #copy = NO_COPY
   #notes: readonly Note[] = []
+  #departures: readonly Departure[] = []
   #isRead = false
   #incoming: { readonly history: History; readonly source: string } | undefined
 
@@ -111,11 +114,12 @@ export class SyncedRow {
       for (const [stored] of sizes.values()) hold(stored!.bytes)
     }
     const [tables, copies, notes] = [await step.tables(), await readCopies(step, names), await readNotes(step, names)]
+    const moves = new Moves(step, names, copies, notes)
     const rows: SyncedRow[] = []
     for (const name of names) {
       const row = new SyncedRow(step, name, tables.get(name.table))
       row.#takeCopy(copies.get(idOf(name))?.[0])
-      await row.#record(notes.get(idOf(name)) ?? [])
+      await row.#record(notes.get(idOf(name)) ?? [], moves)
       if (names.length > 1) for (const value of row.current?.values() ?? []) hold(value?.length ?? 0)
       rows.push(row)
     }
@@ -124,12 +128,11 @@ export class SyncedRow {
 
   #takeCopy(stored: StoredCopy | undefined): void {
     if (stored === undefined) return
-    const history = readHistory(JSON.parse(stored.history))
-    this.#before = { history, shown: (stored.shown === null ? history : readHistory(JSON.parse(stored.shown))).writes }
+    this.#before = copyOf(stored)
     this.#copy = this.#before
   }
 
-  async #record(notes: readonly StoredNote[]): Promise<void> {
+  async #record(notes: readonly StoredNote[], moves: Moves): Promise<void> {
     const { table } = this
     if (table === undefined) return
     const current = await this.#step.attempt(async () => {
@@ -141,23 +144,14 @@ export class SyncedRow {
       this.problem = current
       return
     }
-    this.#notes = await this.#withCarried(notes.map(noteOf), table)
+    const baggage = await moves.brought(table, notes)
+    this.#notes = withCarried(notes.map(noteOf), baggage)
+    this.#departures = await moves.departures(table, this.key, notes)
     this.#isRead = true
     this.current = current
     const recorded = record(this.#copy, syncedOf(this.#notes, table), current, table.rules, this.#author)
     const ordered = withKeyOrder(recorded, this.#copy, table.key, this.#author)
-    this.#copy = withKeyChanges(ordered, this.#notes, this.#author)
-  }
-
-  /** What was counted under a row's former key must not count again. */
-  async #withCarried(notes: readonly Note[], table: Table): Promise<readonly Note[]> {
-    const inserted = notes.findLast(({ operation }) => operation === 'insert')
-    if (inserted?.otherKey === undefined || ![...table.rules.values()].includes('counter')) return notes
-    const former = { table: table.name, key: inserted.otherKey }
-    const stored = (await readCopies(this.#step, [former])).get(idOf(former))?.[0]
-    if (stored === undefined) return notes
-    const carried = valuesOf(readHistory(JSON.parse(stored.shown ?? stored.history)).writes)
-    return notes.map((note) => (note === inserted ? { ...note, carried } : note))
+    this.#copy = withKeyChanges(withUnseen(ordered, baggage, this.#author), this.#notes, this.#author)
   }
 
   get history(): History {
@@ -285,6 +279,7 @@ export class SyncedRow {
     } else if (!areSame(shown, this.#before.shown))
       await sql.execute(`UPDATE alopex_sync.rows SET shown = $3 WHERE ${OF_ROW}`, [...this.#name, shownText])
     if (this.#notes.some(({ operation }) => operation === 'check')) entries.checked.push(name)
+    for (const departure of this.#departures) await sendAhead(this.#step, name.table, departure)
     if (isNoted) entries.recorded.push(name)
     if (bytes > HISTORY_BYTES_MAX)
       this.problem = new SyncError(

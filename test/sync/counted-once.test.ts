@@ -1,6 +1,7 @@
 /** What is no write of a program must not add up, bring a row back, or take an element away. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test, vi } from 'vitest'
+import { Step } from '../../server/sync/ledger.ts'
 import { agreed, inSync, ok, pair, startNode } from './nodes.ts'
 
 test('what a column holds when it becomes a counter is its start, ticked or not', async () => {
@@ -43,6 +44,36 @@ test('a decision replaces no write that came after it', async () => {
   await inSync(a)
   expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,77 2,2 3,2 4,77')
   expect((await agreed([a, b], 'SELECT lost, decision FROM alopex_conflicts ORDER BY key')).join(' ')).toBe('2, ,')
+})
+
+test.each(['together', 'one by one'])('a counter counts once where keys are swapped, and recorded %s', async (how) => {
+  const [a, b] = await pair(
+    'CREATE TABLE t (id int PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = n)',
+  )
+  await a.sql('INSERT INTO t VALUES (1, 10), (2, 200)')
+  await inSync(a)
+  const spy = vi.spyOn(Step.prototype, 'hopefully')
+  onTestFinished(() => spy.mockRestore())
+  if (how === 'one by one') spy.mockResolvedValue(false)
+  for (const node of [a, b])
+    await node.sql(`UPDATE t SET n = n + 1; UPDATE t SET id = 9 WHERE id = 1; UPDATE t SET id = 1 WHERE id = 2;
+      UPDATE t SET id = 2 WHERE id = 9`)
+  await inSync(a)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,202 2,12')
+})
+
+test('a changed key erases no column that the peer lacks', async () => {
+  const table = (more: string) => `CREATE TABLE t (id int PRIMARY KEY${more}) WITH (alopex.sync = on)`
+  const [a, b] = await pair(table(', w text'), table(''))
+  await a.sql("INSERT INTO t VALUES (1, 'one'), (2, 'two'), (3, 'three'), (4, 'four')")
+  await a.wait()
+  await b.sql('UPDATE t SET id = 10 WHERE id = 1; UPDATE t SET id = 1 WHERE id = 2; UPDATE t SET id = 2 WHERE id = 10')
+  await b.sql('UPDATE t SET id = 30 WHERE id = 3')
+  await b.wait()
+  await b.sql('ALTER TABLE t ADD w text; UPDATE t SET id = 40 WHERE id = 4')
+  await inSync(b)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,two 2,one 30,three 40,four')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
 })
 
 test('a counter counts once under a changed key', async () => {
