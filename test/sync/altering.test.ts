@@ -132,6 +132,15 @@ test.each([
   expect(await agreed([a, b], 'SELECT s::text FROM t')).toEqual([[left], [left]])
 })
 
+test('who converts a counter while its table does not sync is warned', async () => {
+  const [a] = await filledPair()
+  await a.sql('ALTER TABLE t RESET (alopex.sync)')
+  expect(await warningsOf(a, 'ALTER TABLE t ALTER n TYPE bigint, ALTER v TYPE text USING upper(v)')).toEqual([])
+  expect(await warningsOf(a, 'ALTER TABLE t ALTER n TYPE int USING n * 100')).toEqual([
+    expect.stringContaining('each peer'),
+  ])
+})
+
 test('a renamed column keeps what was written under its old name', async () => {
   const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, x int, y int) WITH (alopex.sync = on)')
   await a.sql('INSERT INTO t SELECT i, i, -i FROM generate_series(1, 4) i')

@@ -57,7 +57,7 @@ import { changeOptions, optionKind } from './options.ts'
 import { withRowSecurity } from './policies.ts'
 import { alterTypes } from './retype-column.ts'
 import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
-import { noteConverted, noteUnseen } from './sync-columns.ts'
+import { noteConverted, noteUnseen, warnOfRestingCounters } from './sync-columns.ts'
 import { followSwitch } from './sync-switches.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
 import { checkTyped, makeTyped, makeUntyped, typedTablesOf } from './typed-tables.ts'
@@ -293,6 +293,7 @@ async function retype(ddl: Ddl, oid: Oid, commands: readonly AlterTableCmd[], on
   const synced = await noteUnseen(ddl, family, names)
   await alterTypes(ddl, family, commands)
   for (const each of synced) await noteConverted(ddl, each, commands)
+  await warnOfRestingCounters(ddl, family, commands)
 }
 
 async function runOnAll(

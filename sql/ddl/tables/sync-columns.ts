@@ -11,10 +11,21 @@ import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { namesOf } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import { SYNC_SCHEMA } from '../../catalog/descriptors/sync-schema.ts'
 import { quoteLiteral } from '../../types/text/quote.ts'
 import { current, type Ddl, warning } from '../context.ts'
 import { fullName } from '../query.ts'
-import { argumentsOf, declarationOf, fixedScale, keyText, noteRows, runAsSync, textArray, valueText } from './sync.ts'
+import {
+  argumentsOf,
+  declarationOf,
+  fixedScale,
+  keyText,
+  nameAmongPeers,
+  noteRows,
+  runAsSync,
+  textArray,
+  valueText,
+} from './sync.ts'
 
 const NOTE = 'INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)'
 /** As in replication/sync/history.ts. */
@@ -110,8 +121,7 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
   const { counters, sets, except } = declarationOf(table)!
   for (const command of commands) {
     const column = command.name!
-    const using =
-      command.def !== undefined && 'ColumnDef' in command.def ? command.def.ColumnDef.raw_default : undefined
+    const using = usingOf(command)
     const factor = using === undefined ? '1' : factorOf(using, column)
     if (key.includes(column) && factor !== '1') await requireKnownKeys(ddl, table)
     if ([...key, ...except].includes(column)) continue
@@ -134,6 +144,32 @@ export async function noteConverted(ddl: Ddl, before: RelationRow, commands: rea
     )
   }
 }
+
+/** Nothing is noted of a table that has ceased to sync. When it syncs again, the difference in a counter is what this peer has counted. */
+export async function warnOfRestingCounters(
+  ddl: Ddl,
+  family: Iterable<Oid>,
+  commands: readonly AlterTableCmd[],
+): Promise<void> {
+  if (ddl.editor.namespaceByName(SYNC_SCHEMA) === undefined) return
+  const tables = Array.from(family, (oid) => current(ddl, oid)).filter((table) => !isSyncing(table))
+  for (const command of commands) {
+    const [column, using] = [command.name!, usingOf(command)]
+    if (using === undefined || factorOf(using, column) === '1') continue
+    for (const table of tables) {
+      const block = `BEGIN
+        IF EXISTS (SELECT FROM alopex_sync.rows WHERE table_name = ${quoteLiteral(nameAmongPeers(ddl, table))}
+          AND strpos(history, ${quoteLiteral(`[${JSON.stringify(column)},"count"`)}) > 0) THEN
+          RAISE WARNING '"%" has synced: if it does again, this change of the counter "%" counts once for each peer', ${quoteLiteral(table.name)}, ${quoteLiteral(column)}
+            USING HINT = 'Convert a counter while its table syncs, or let the table begin to sync under another name.';
+        END IF; END`
+      await runAsSync(ddl, `DO ${quoteLiteral(block)}`)
+    }
+  }
+}
+
+const usingOf = ({ def }: AlterTableCmd): Node | undefined =>
+  def !== undefined && 'ColumnDef' in def ? def.ColumnDef.raw_default : undefined
 
 export async function noteValues(
   ddl: Ddl,

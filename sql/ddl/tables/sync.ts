@@ -221,11 +221,13 @@ function checkColumns(ddl: Ddl, table: RelationRow, key: readonly ColumnRow[], d
 }
 
 /** Without the schemas in which tables are made by default: which of them it is may differ from peer to peer. */
-function freeName(ddl: Ddl, table: RelationRow): string {
+export function nameAmongPeers(ddl: Ddl, table: RelationRow): string {
   const schema = ddl.editor.namespace(table.namespace)!.name
-  const name = ['public', 'alopex'].includes(schema)
-    ? quoteName(table.name)
-    : `${quoteName(schema)}.${quoteName(table.name)}`
+  return ['public', 'alopex'].includes(schema) ? quoteName(table.name) : `${quoteName(schema)}.${quoteName(table.name)}`
+}
+
+function freeName(ddl: Ddl, table: RelationRow): string {
+  const name = nameAmongPeers(ddl, table)
   for (const other of ddl.editor.ownAll('relation'))
     if (argumentsOf(other)?.[0] === name)
       throw sqlError('42710', `table ${fullName(ddl, other)} already syncs under the name ${name}`)
