@@ -286,12 +286,14 @@ function convert(draft: Draft, alteration: Extract<Alteration, { kind: 'renamed'
  */
 function convertCounter(draft: Draft, column: string, value: string, factor: string, scale?: number): void {
   let start = value
+  let isRounded = false
   for (const each of writesOf(draft.shown, column, 'count')) {
     const reset = lastReset(draft.shown, each)
     const counted = minus(each.value!, reset?.value ?? '0')
     const isChanged = factor !== '1' || (scale !== undefined && scale < scaleOf(counted))
     const scaled = isChanged ? times(counted, factor, scale ?? scaleOf(value)) : counted
     start = minus(start, scaled)
+    isRounded ||= factor === '1' && !isZero(minus(scaled, counted))
     // Also one that comes to the same needs its reset: a peer's, of an earlier count, would be taken for it.
     if (!isChanged) continue
     draft.drop((write) => write.column === column && write.of?.writer === each.writer)
@@ -300,6 +302,16 @@ function convertCounter(draft: Draft, column: string, value: string, factor: str
     draft.add({ column, kind: 'reset', value: minus(each.value!, scaled), at, rank: 0, of })
   }
   if (!areEqual('counter', winnerOf(draft.shown, column)?.value, start)) draft.restate(column, column, start)
+  if (isRounded) takeOverStart(draft, column)
+}
+
+/** An earlier release rounds no count, and says the start again with the whole difference. That goes once its origin is overwritten. */
+function takeOverStart(draft: Draft, column: string): void {
+  const winner = winnerOf(draft.shown, column)
+  if (winner === undefined) return
+  const { value, at, rank } = winner
+  draft.remove(writesOf(draft.shown, column, 'value').filter((write) => write.value === value))
+  draft.add({ column, kind: 'value', value, at, rank })
 }
 
 function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: Rules): void {

@@ -132,6 +132,19 @@ test.each([
   expect(await agreed([a, b], 'SELECT s::text FROM t')).toEqual([[left], [left]])
 })
 
+test('a counter is rounded once beside an earlier release, which notes no scale', async () => {
+  const [a, b] = await pair(
+    'CREATE TABLE t (id int PRIMARY KEY, n numeric(9,2)) WITH (alopex.sync = on, alopex.sync_counters = n)',
+  )
+  await a.sql('INSERT INTO t VALUES (1, 1.25)')
+  await inSync(a)
+  await onAll([a, b], 'ALTER TABLE t ALTER n TYPE numeric(9,1)')
+  await b.sql("UPDATE alopex_sync.outbox SET columns = columns[:4] WHERE columns[1] = 'converted'")
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,1.3)')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
 test('who converts a counter while its table does not sync is warned', async () => {
   const [a] = await filledPair()
   await a.sql('ALTER TABLE t RESET (alopex.sync)')
