@@ -42,8 +42,11 @@ export interface BindContext {
   dependsOnClock: boolean
   /** What functions in SQL read at the statement's snapshot, which therefore is taken when these are locked. */
   readByCalls?: Set<Oid>
-  /** The labels that literals of enums were read as, by type and text. Those that are here beforehand keep their meaning. */
-  labels?: Map<string, Oid>
+  /**
+   * What literals that hold labels or rows were read as, by type and text: a label's oid, or the value. Those that are here beforehand
+   * keep their meaning.
+   */
+  labels?: Map<string, Oid | { readonly catalog: Catalog; readonly value: Value }>
   /** Every table, view and sequence named: for locks and invalidation. */
   readonly relationsUsed: Set<Oid>
   /** Privileges wanted on what the statement itself names, as letters of PostgreSQL's ACLs (r, a, w, d; U of schemas). */

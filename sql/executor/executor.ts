@@ -121,7 +121,7 @@ function compileNode(plan: Plan, env: CompileEnv): Operator {
     case 'cte-scan':
       return compileCteScan(plan)
     case 'transition-scan':
-      return compileTransitionScan(plan)
+      return compileTransitionScan(plan, env)
     case 'with':
       return compileWith(plan, env)
     case 'materialize':

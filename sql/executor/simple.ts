@@ -101,14 +101,14 @@ function* values(rows: Of<'values'>['rows'], computed: (at: number) => ComputedR
   }
 }
 /** A trigger's OLD TABLE or NEW TABLE. */
-export function compileTransitionScan({ name }: Of<'transition-scan'>): Operator {
+export function compileTransitionScan({ name }: Of<'transition-scan'>, { catalog }: CompileEnv): Operator {
   return {
     *run(x) {
       const rows = x.context.transitions?.get(name)
       if (rows === undefined) throw sqlError('55000', `transition table "${name}" has ended with its trigger`)
       for (let at = 0; at < rows.count; ) {
         const batch: RowBatch = []
-        while (at < rows.count && !isFull(batch, BATCH_ROWS)) batch.push(rows.at(at++).slice())
+        while (at < rows.count && !isFull(batch, BATCH_ROWS)) batch.push(rows.at(at++, catalog).slice())
         yield batch
         if (x.sliceOver()) yield SLICE_OVER
       }

@@ -6,8 +6,9 @@
  *     callTrigger     the row that a trigger function makes of an event
  *     callEventTrigger  an event trigger's function
  */
+
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { FunctionRow } from '../catalog/catalog.ts'
+import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { LANGUAGE } from '../catalog/languages.ts'
 import { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
@@ -18,6 +19,7 @@ import type { Row, Value } from '../types/value.ts'
 import { BUILTIN_TRIGGERS } from './builtin-triggers.ts'
 import { type Answering, answered } from './call.ts'
 import { inside } from './context.ts'
+import { Result, taken } from './passing.ts'
 import { PlpgsqlTrigger, PlpgsqlValue, plpgsqlEventTrigger, runPlpgsqlFunction } from './plpgsql/functions.ts'
 import { checkExecute } from './rights.ts'
 import { runSqlFunction } from './sql-language.ts'
@@ -51,27 +53,32 @@ export function callFunction(session: Backend, fn: Oid, call: CallInfo, args: re
   const isFresh = known?.statementTimestamp === statementTimestamp && known.settingChanges === settingChanges
   // It keeps its place among the calls of an evaluation that is repeated.
   if (isFresh && args.every((arg, i) => Object.is(arg, known.args[i])))
-    return answered(session, () => firstValue([known.value]), fn) as Value
+    return taken(
+      call,
+      answered(session, () => firstValue(call, [known.value]), fn),
+    )
   const value = called(session, fn, call, args)
   constantAnswers.set(call, { args, value, statementTimestamp, settingChanges: session.context.settingChanges })
   return value
 }
 
-const called = (session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value =>
-  answered(
+function called(session: Backend, fn: Oid, call: CallInfo, args: readonly Value[]): Value {
+  const answer = answered(
     session,
     () => {
       const row = session.catalog.function(fn)
-      if (row?.language !== LANGUAGE.plpgsql) return firstValue(runFunction(session, fn, call, args))
+      if (row?.language !== LANGUAGE.plpgsql) return firstValue(call, runFunction(session, fn, call, args))
       checkExecute(session, row)
       return inStretches(session, row, new PlpgsqlValue(session, row, call, args))
     },
     fn,
-  ) as Value
+  )
+  return taken(call, answer)
+}
 
-function* firstValue(values: Iterable<Value | Pause>): Answering {
+function* firstValue({ madeUnder }: CallInfo, values: Iterable<Value | Pause>): Answering {
   for (const value of values) {
-    if (!(value instanceof Pause)) return value
+    if (!(value instanceof Pause)) return madeUnder === undefined ? value : new Result(madeUnder as Catalog, value)
     yield value
   }
   return null

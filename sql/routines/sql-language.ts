@@ -15,6 +15,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import { type BindContext, bind, bindRoutineResult, type RoutineResult } from '../binder/binder.ts'
 import { lookupsIn, namesIn, statementsOf, withOwnLookups } from '../binder/routine-body.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
+import { carriedRow, originOf } from '../catalog/types/carried.ts'
 import { hasEffects } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
 import { RowStore } from '../executor/memory/row-store.ts'
@@ -44,6 +45,7 @@ import type { CallInfo } from '../types/function.ts'
 import { OID } from '../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../types/value.ts'
 import { type Caller, inside } from './context.ts'
+import { argumentsUnder, resultFrom } from './passing.ts'
 import { generationOf } from './plpgsql/generation.ts'
 import { utilityRows } from './plpgsql/queries.ts'
 import { keepingScope, scopeOf } from './rights.ts'
@@ -194,7 +196,7 @@ export function* runSqlFunction(
   session: Backend,
   row: FunctionRow,
   call: CallInfo,
-  args: readonly Value[],
+  given: readonly Value[],
 ): Generator<Value | Pause, void, undefined> {
   const declared = row.argTypes
   const types = declared.map((type, i) => (isConcrete(session, type) ? type : (call.argTypes[i] ?? type)))
@@ -207,12 +209,12 @@ export function* runSqlFunction(
     const { statement, prepared: planned } = statements[caller.at++]!
     const isLast = caller.at === statements.length
     if (planned === undefined) {
-      yield* utilitySteps(session, row, caller, statement, args)
+      yield* utilitySteps(session, row, caller, statement, argumentsUnder(session.catalog, call, given))
       continue
     }
     let prepared = planned
     for (;;) {
-      const locks = lockTables(session, prepared, args)
+      const locks = lockTables(session, prepared, argumentsUnder(prepared.catalog, call, given))
       const lock = () => inside(session, caller, () => locks.next())
       for (let step = lock(); !step.done; step = lock()) yield step.value
       // Until it had their locks, others could change its tables: also while the statements before it ran.
@@ -223,6 +225,8 @@ export function* runSqlFunction(
       prepared = ready.prepared
       if (isLast) result = ready.result
     }
+    const { catalog } = prepared
+    const args = argumentsUnder(catalog, call, given)
     const fitted = fittedTo(session, prepared, args)
     const takesOne = isLast && !row.returnsSet && result.kind !== 'void'
     let steps = statementSteps(session, row, takesOne ? forFirstRows(session, fitted, args) : fitted, args)
@@ -243,7 +247,7 @@ export function* runSqlFunction(
             if (row.returnsSet || held.length === 0) held.push([...values])
             continue
           }
-          yield inside(session, caller, () => resultOf(result, values, call))
+          yield inside(session, caller, () => resultFrom(catalog, call, resultOf(result, values, call)))
           if (!row.returnsSet) return
         }
       }
@@ -251,7 +255,8 @@ export function* runSqlFunction(
       steps.return(undefined)
     }
     if (held !== undefined)
-      for (const values of held) yield inside(session, caller, () => resultOf(result, values, call))
+      for (const values of held)
+        yield inside(session, caller, () => resultFrom(catalog, call, resultOf(result, values, call)))
   }
   if (result.kind === 'void' && !row.returnsSet) yield VOID
 }
@@ -369,10 +374,11 @@ function* readAhead(session: Backend, steps: Steps): Steps {
 export async function runSqlProcedure(
   session: Backend,
   row: FunctionRow,
-  args: readonly Value[],
+  given: readonly Value[],
 ): Promise<Row | undefined> {
   const { runner } = session
   const types = row.argTypes
+  const origin = originOf(session.catalog, types)
   const scope = scopeOf(session, row)
   const { nodes, source } = statementsOf(session.strings, session.catalog, row)
   let out: Row | undefined
@@ -387,7 +393,8 @@ export async function runSqlProcedure(
       const sink: Sink = { ...silentSink(session), row: (values) => void rows.push([...values]) }
       session.transaction.refreshCatalog()
       if (!statement.isQuery) {
-        const start = () => runner.runStatement(statement, args, sink, true, true)
+        const start = () =>
+          runner.runStatement(statement, carriedRow(origin, session.catalog, given, session.context), sink, true, true)
         await runner.apart(() => scope(() => keepingScope(session, start)))
         continue
       }
@@ -395,6 +402,7 @@ export async function runSqlProcedure(
       const binding = runner.apart(() => runner.restartable(() => scope(prepare)))
       const ready = binding instanceof Promise ? await binding : binding
       const again = (): PreparedQuery => ({ ...scope(prepare).prepared, again })
+      const args = carriedRow(origin, ready.prepared.catalog, given, session.context)
       const run = () =>
         runner.runQuery(statement, { ...fittedTo(session, ready.prepared, args), again }, args, sink, false)
       await runner.apart(() => scope(() => keepingScope(session, run)))

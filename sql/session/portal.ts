@@ -2,6 +2,7 @@
 
 import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView } from '../../storage/kv/kv.ts'
+import type { Origin } from '../catalog/types/carried.ts'
 import type { RowStore } from '../executor/memory/row-store.ts'
 import type { Execution, Instruments, MutableRow, Steps } from '../executor/operator.ts'
 import type { SqlError } from '../types/error.ts'
@@ -20,9 +21,11 @@ export interface KeyColumn {
 export interface Portal {
   readonly name: string
   readonly statement: Statement
-  readonly parameters: readonly Value[]
+  parameters: readonly Value[]
   readonly formats: readonly Format[]
   prepared: PreparedQuery | undefined
+  /** Of rows that it was given in place of a query. */
+  readonly origin?: Origin | undefined
   /** search_path at its Bind. */
   searchPath: string | undefined
   fields: readonly Field[] | undefined

@@ -12,6 +12,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { ReadView, TableLockMode, Txn } from '../../storage/kv/kv.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { refuseRestricted } from '../catalog/privileges/privileges.ts'
+import { carriedRow, originOf } from '../catalog/types/carried.ts'
 import { hasEffects, modifies } from '../executor/effects.ts'
 import { runPlan } from '../executor/executor.ts'
 import { outgrowsHeap, ownBytes } from '../executor/memory/memory.ts'
@@ -445,9 +446,11 @@ export class Runner implements Runs {
   }
 
   #prepareAgain(portal: Portal, announce: boolean): void {
-    const { again, fields, parameterTypes } = portal.prepared!
+    const { again, fields, parameterTypes, catalog } = portal.prepared!
     const prepared = again?.() ?? withParameterTypes(this.#session, portal.statement, parameterTypes).prepared!
     if (!announce && again === undefined && !sameFields(prepared.fields, fields)) throw changedResult()
+    const given = originOf(catalog, parameterTypes)
+    portal.parameters = carriedRow(given, prepared.catalog, portal.parameters, this.#session.context)
     portal.prepared = prepared
     portal.fields = prepared.fields
   }
@@ -613,10 +616,14 @@ export class Runner implements Runs {
     const { nextWrite } = this
     const settings = this.#session.settings.mark()
     const outset = this.outset()
+    // A client is shown labels and rows as their types are by now. A utility that takes the rows goes by the query's catalog.
+    const origin = sink === this.#session.sink ? portal.prepared?.origin : undefined
     const emit = (): void =>
       withInterludes(() => {
+        const now = origin && this.#session.catalog
         while (portal.pendingAt < portal.pending.length && left > 0) {
-          sink.row(portal.pending[portal.pendingAt++]!)
+          const row = portal.pending[portal.pendingAt++]!
+          sink.row(now === undefined ? row : carriedRow(origin, now, row, this.#session.context))
           portal.sent++
           left--
         }

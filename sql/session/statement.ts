@@ -13,6 +13,7 @@ import type { BodyReader } from '../binder/routine-body.ts'
 import type { Catalog, FunctionRow, TypeRow } from '../catalog/catalog.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { BACKUP_FUNCTION_OIDS, CLUSTER_FUNCTION_OIDS, RANGE_FUNCTION_OIDS } from '../catalog/system-tables/own-views.ts'
+import { type Origin, originOf } from '../catalog/types/carried.ts'
 import { jsonCastsBehind } from '../catalog/types/json-casts.ts'
 import { chooseMode, compileEnv, compilePlan } from '../executor/executor.ts'
 import {
@@ -76,6 +77,9 @@ export interface PreparedQuery {
   readonly accesses: Accesses
   readonly viewAccesses: readonly ViewAccess[]
   readonly catalogVersion: number
+  /** What it is compiled under: its parameters have to be of that, and its rows are. */
+  readonly catalog: Catalog
+  readonly origin: Origin | undefined
   /** Those that chose its statement's cache, unless they changed between finding the statement and planning it. */
   readonly searchPath: readonly Oid[]
   readonly planning: string
@@ -125,7 +129,7 @@ export interface Statement {
   readonly transitions?: BindContext['transitions']
   /** How it is read whenever it is bound; absent: as the session's settings and clock are then. */
   readonly reading?: Reading | undefined
-  /** The labels of enums that its literals mean, whatever they are called later. */
+  /** The labels and attributes that its literals mean, whatever becomes of their types. */
   readonly labels?: BindContext['labels']
   prepared: PreparedQuery | undefined
   /** The same with other plans, by what literals or parameters select (fitted-plans.ts). */
@@ -307,6 +311,8 @@ export function compiledAnew(host: StatementHost, known: PreparedQuery): Prepare
     operator: compilePlan(planned.plan, env),
     point: known.point && pointRead(planned, env),
     catalogVersion: catalog.version,
+    catalog: env.catalog,
+    origin: known.origin && { ...known.origin, catalog: env.catalog },
   }
   const [fitting, byKey] = [fittings.get(known), distinctByKey.get(known.planned.plan)]
   if (fitting !== undefined) fittings.set(prepared, { ...fitting, recent: new RecentFits() })
@@ -433,6 +439,11 @@ export function planQuery(
     accesses: b.accesses,
     viewAccesses: b.viewAccesses,
     catalogVersion: host.catalog.version,
+    catalog: env.catalog,
+    origin: originOf(
+      env.catalog,
+      columns.map(({ type }) => type),
+    ),
     searchPath: host.searchPath,
     planning: host.settings.planning,
     settingsEpoch: b.dependsOnSettings ? host.settings.epoch : undefined,

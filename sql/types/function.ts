@@ -65,6 +65,8 @@ export interface CallInfo {
   readonly ordered?: TypeLookup
   /** For a user's function, the collation of its arguments; absent: the database's. */
   readonly collation?: Oid
+  /** For a user's function, the catalog that its arguments and its result are of; absent: any would do. */
+  readonly madeUnder?: TypeLookup | undefined
 }
 
 type Body = (...args: never[]) => Value

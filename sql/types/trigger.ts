@@ -1,5 +1,7 @@
 /** What a trigger function is told: the manual's NEW, OLD and TG_ variables (PostgreSQL 15, 43.10). */
+
 import type { Oid } from '../../storage/keys/brand.ts'
+import type { TypeLookup } from './type.ts'
 import type { Row } from './value.ts'
 
 /** What is the same whenever a trigger is fired by an operation: one object as long as the trigger stays as it is. */
@@ -20,6 +22,8 @@ export interface TriggerEvent {
   /** Rows of the table's columns, dropped ones left out; undefined where there is none. */
   readonly old: Row | undefined
   readonly new: Row | undefined
+  /** The catalog that those are of, and the row that is returned; undefined: any would do. */
+  readonly madeUnder: TypeLookup | undefined
   readonly versions: Versions | undefined
   /** The statement of a foreign key that changes the row, for the CONTEXT of errors. */
   readonly within: string | undefined
@@ -33,6 +37,10 @@ export interface Versions {
   readonly new: readonly number[] | undefined
 }
 
-/** Rows that a trigger function reads like a table: those of the table's columns, dropped ones left out. */
-export type Transitions = ReadonlyMap<string, { readonly count: number; at(place: number): Row }>
+/** Rows that a trigger function reads like a table: those of the table's columns, dropped ones left out, for a reader under `catalog`. */
+export interface Transition {
+  readonly count: number
+  at(place: number, catalog: TypeLookup): Row
+}
+export type Transitions = ReadonlyMap<string, Transition>
 export const NO_TRANSITIONS: Transitions = new Map()

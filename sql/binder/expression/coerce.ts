@@ -11,6 +11,8 @@
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { RelationRow, TypeRow } from '../../catalog/catalog.ts'
+import { carried } from '../../catalog/types/carried.ts'
+import { typesIn } from '../../catalog/types/parts.ts'
 import { functionCall } from '../../plan/calls.ts'
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Display, Expression } from '../../plan/expression.ts'
@@ -18,6 +20,7 @@ import { unlessNull } from '../../plan/unless-null.ts'
 import { passNode } from '../../types/deadline.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
 import { OID } from '../../types/oids.ts'
+import type { Value } from '../../types/value.ts'
 import {
   arrayTypeOf,
   at,
@@ -161,10 +164,9 @@ export function readLiteral(
   const label = row?.kind === 'e' && text !== null ? labelOf(b, row, text) : undefined
   if (label !== undefined) return { kind: 'const', value: label, type: target, typmod: -1 }
   // interval's fields come with its typmod; other input functions leave the length to the length coercion that follows.
-  const value =
-    text === null
-      ? null
-      : at(b, location, () => b.catalog.type(base).input(text, base === OID.interval ? typmod : -1, b.typeContext))
+  const read = (): Value => b.catalog.type(base).input(text!, base === OID.interval ? typmod : -1, b.typeContext)
+  const hasParts = base >= FIRST_USER_OID && row?.kind !== 'e'
+  const value = text === null ? null : at(b, location, hasParts ? () => meantBy(b, base, text, read) : read)
   return { kind: 'const', value, type: target, typmod: base === OID.interval ? typmod : -1 }
 }
 
@@ -175,6 +177,20 @@ function labelOf(b: BindContext, type: TypeRow, text: string): string | undefine
   const found = type.enumLabels?.find((each) => (known === undefined ? each.label === text : each.oid === known))
   if (found !== undefined) (b.labels ??= new Map()).set(key, found.oid)
   return found?.label
+}
+
+/** The same for a row, and for an array or a range of rows or labels. */
+function meantBy(b: BindContext, type: Oid, text: string, read: () => Value): Value {
+  if (!typesIn(b.catalog, type).some(({ kind }) => kind === 'c' || kind === 'e')) return read()
+  const key = `${type} ${text}`
+  const known = b.labels?.get(key)
+  if (typeof known === 'object') {
+    const value = carried(known.catalog, b.catalog, type, known.value, b.typeContext)
+    if (value !== known.value) return value
+  }
+  const value = read()
+  if (known === undefined) (b.labels ??= new Map()).set(key, { catalog: b.catalog.steady(), value })
+  return value
 }
 
 /** The expression converted to `target`, typmod not yet applied; throws 42846 when there is no way (callers check first where the message differs). */

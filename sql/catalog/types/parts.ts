@@ -4,7 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { OID } from '../../types/oids.ts'
-import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Row, type Value } from '../../types/value.ts'
+import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../../types/value.ts'
 import { FIRST_USER_OID } from '../builtin/bootstrap.ts'
 import type { Catalog, TypeRow } from '../catalog.ts'
 
@@ -33,17 +33,17 @@ export function typesAndDomainsIn(catalog: Catalog, type: Oid): TypeRow[] {
 export const typesIn = (catalog: Catalog, type: Oid): TypeRow[] =>
   typesAndDomainsIn(catalog, type).filter(({ kind }) => kind !== 'd')
 
-/** `change` is asked of every label and every row of a named type, also inside arrays, rows and ranges. */
+/** `change` is asked of every label and every row of a named type, also inside arrays, rows and ranges. `before`: without its fields' changes. */
 export function mapParts(
   catalog: Catalog,
   given: Oid,
   value: Value,
-  change: (type: TypeRow, value: Value) => Value,
+  change: (type: TypeRow, value: Value, before: Value) => Value,
 ): Value {
   if (value === null || (given < FIRST_USER_OID && given !== OID.record && given !== OID.recordArray)) return value
   const type = catalog.baseType(given)
   const row = catalog.typeRow(type)
-  if (row?.kind === 'e') return change(row, value)
+  if (row?.kind === 'e') return change(row, value, value)
   if (typeof value !== 'object') return value
   const all = (list: readonly Value[], typeOf: (i: number) => Oid): readonly Value[] => {
     const next = list.map((each, i) => mapParts(catalog, typeOf(i), each, change))
@@ -55,8 +55,8 @@ export function mapParts(
   }
   if (value instanceof RecordValue) {
     const values = all(value.values, (i) => value.types[i]!)
-    const record = values === value.values ? value : new RecordValue(values, value.types, value.names)
-    return row?.kind === 'c' ? change(row, record) : record
+    const record = values === value.values ? value : new RecordValue(values, value.types, value.names, value.collations)
+    return row?.kind === 'c' ? change(row, record, value) : record
   }
   if (value instanceof RangeValue && row?.range !== undefined) {
     const { subtype } = row.range
@@ -69,20 +69,4 @@ export function mapParts(
     return ranges === value.ranges ? value : new MultirangeValue(ranges)
   }
   return value
-}
-
-/** Gives a row with its labels as a later catalog names them. */
-export type Relabelling = (later: Catalog, row: Row) => Row
-
-/** For rows of these types that are read under the catalog as it is now. */
-export function relabelling(catalog: Catalog, types: readonly Oid[]): Relabelling {
-  const enums = types.flatMap((type) => typesIn(catalog, type)).filter(({ kind }) => kind === 'e')
-  const renamed = (now: TypeRow, value: Value): Value => {
-    const meant = enums.find(({ oid }) => oid === now.oid)?.enumLabels?.find(({ label }) => label === value)
-    return now.enumLabels?.find(({ oid }) => oid === meant?.oid)?.label ?? value
-  }
-  return (later, row) =>
-    enums.every((each) => later.typeRow(each.oid) === each)
-      ? row
-      : row.map((value, i) => mapParts(later, types[i]!, value, renamed))
 }

@@ -8,6 +8,7 @@ import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
+import { mayBeAltered } from '../../catalog/types/carried.ts'
 import {
   collatedType,
   collatorOf,
@@ -45,6 +46,7 @@ export interface CallSite {
   readonly ofColumn: boolean
   /** An immutable function, of constants and parameters. */
   readonly isConstant: boolean
+  readonly madeUnder: Catalog | undefined
 }
 
 interface Typed {
@@ -63,16 +65,19 @@ export function callSite(
   const row = catalog.function(fn)
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
   const names = row.argTypes.map((type) => catalog.typeRow(type)?.name ?? String(type))
+  const argTypes = args.map(typeGiven)
+  const isCarried = isRunBySession(row) && (mayBeAltered(returnType) || argTypes.some(mayBeAltered))
   return {
     body: underCollation(catalog, row, args) ?? (mayChange(row, args) ? readOnce(row) : bodyOf(row)),
     strict: row.strict,
     signature: `${row.name}(${names.join(', ')})`,
-    argTypes: args.map(typeGiven),
+    argTypes,
     argTypmods: args.map((arg) => arg.typmod),
     returnType,
     variadic,
     ofColumn: args[0]?.kind === 'column' || args[0]?.kind === 'outer',
     isConstant: row.volatility === 'i' && args.every(({ kind }) => kind === 'const' || kind === 'param'),
+    madeUnder: isCarried ? catalog.steady() : undefined,
   }
 }
 
@@ -325,6 +330,7 @@ export const callInfo = (site: CallSite, context: CallContext): CallInfo => ({
   variadic: site.variadic,
   ofColumn: site.ofColumn,
   isConstant: site.isConstant,
+  madeUnder: site.madeUnder,
   context,
 })
 

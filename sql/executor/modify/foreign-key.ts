@@ -9,9 +9,9 @@ import type { KeySpace } from '../../access/keys.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
 import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
+import { carriedRow, type Origin, originOf } from '../../catalog/types/carried.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
-import { type Relabelling, relabelling } from '../../catalog/types/parts.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { createByteWriter } from '../../types/bytes.ts'
 import { signChange } from '../../types/number/oid-casts.ts'
@@ -54,7 +54,7 @@ export class ForeignKey {
   readonly sameTypes: boolean
   /** What keys are equal by; 0: the type has none. */
   readonly #collations: readonly Oid[]
-  readonly #relabel: Relabelling
+  readonly #origin: Origin | undefined
   readonly env: CompileEnv
   /** Of the catalog that it was made with. */
   readonly version: number
@@ -83,13 +83,13 @@ export class ForeignKey {
     this.childTypes = constraint.columns.map((column) => baseType(catalog, childTable.columns[column - 1]!.type))
     this.parentTypes = foreignKey.columns.map((column) => baseType(catalog, parentTable.columns[column - 1]!.type))
     this.#collations = referencedCollations(catalog, constraint)
-    this.#relabel = relabelling(catalog, this.parentTypes)
+    this.#origin = originOf(catalog, this.parentTypes)
     this.sameTypes = this.childTypes.every((type, i) => alike(type, this.parentTypes[i]!))
   }
 
-  /** A key that was read under an earlier catalog, with its labels as they are named now. */
+  /** A key that was read under an earlier catalog, with its labels and fields as they are now. */
   relabelled(earlier: ForeignKey, values: Row): Row {
-    return earlier === this ? values : earlier.#relabel(this.env.catalog, values)
+    return earlier === this ? values : carriedRow(earlier.#origin, this.env.catalog, values, undefined)
   }
 
   /** The foreign key as the tables have it that hold the children: itself, or each partition's own. */

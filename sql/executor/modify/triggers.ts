@@ -14,12 +14,12 @@ import type { Catalog, RelationRow, TriggerOperation, TriggerRow } from '../../c
 import { SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
-import { type Relabelling, relabelling } from '../../catalog/types/parts.ts'
+import { carriedRow, type Origin, originOf } from '../../catalog/types/carried.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { mapChildren, some } from '../../plan/walk.ts'
 import { OID } from '../../types/oids.ts'
-import { NO_TRANSITIONS, type Occasion, type Transitions, type Versions } from '../../types/trigger.ts'
+import { NO_TRANSITIONS, type Occasion, type Transition, type Transitions, type Versions } from '../../types/trigger.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
@@ -74,7 +74,7 @@ export class TriggerRun {
   readonly #width: number
   readonly #statement: Statement
   #noted: RowStore | undefined
-  #relabel: Relabelling | undefined
+  readonly #origin: Origin | undefined
   #wantedBy = nobodyAsked()
   readonly hasTransitions: boolean
   #assigned: ReadonlySet<number> | undefined
@@ -88,7 +88,9 @@ export class TriggerRun {
     this.#x = x
     this.#table = table
     this.#statement = sharedByParts(x, table.oid, newStatement)
-    this.#width = table.columns.filter((column) => !column.dropped).length
+    const types = table.columns.filter((column) => !column.dropped).map((column) => column.type)
+    this.#width = types.length
+    this.#origin = originOf(env.catalog, types)
     this.hasTransitions = triggers.some(({ oldTable, newTable }) => (oldTable ?? newTable) !== undefined)
     this.readsVersions = triggers.some((trigger) => namesSystemColumns(env.catalog.function(trigger.function)!))
     this.#triggers = triggers.map((trigger) => ({
@@ -203,25 +205,16 @@ export class TriggerRun {
     if (constraint === undefined || deferred?.waits(constraint) !== true) return false
     refuseRestricted(this.#x.context as CatalogCallContext, 'fire deferred trigger')
     const { versions } = this
-    const relabel = (this.#relabel ??= relabelling(
-      this.#x.catalog,
-      this.#table.columns.flatMap(({ dropped, type }) => (dropped ? [] : type)),
-    ))
-    const tell = (now: Catalog) =>
-      this.#call(bound.trigger, operation, old && relabel(now, old), row && relabel(now, row), NO_TRANSITIONS, versions)
+    const tell = () => this.#call(bound.trigger, operation, old, row, NO_TRANSITIONS, versions)
     deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, tell, x) })
     return true
   }
 
   /** A trigger that the transaction has dropped since is not told. */
-  *#tellDeferred(
-    { oid }: TriggerRow,
-    tell: (now: Catalog) => Iterable<Pause>,
-    x: Execution,
-  ): Generator<Pause, void, undefined> {
+  *#tellDeferred({ oid }: TriggerRow, tell: () => Iterable<Pause>, x: Execution): Generator<Pause, void, undefined> {
     const { catalog } = x.context as CatalogCallContext
     const table = catalog.relation(this.#table.oid)
-    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* tell(catalog)
+    if (table?.triggers?.some((trigger) => trigger.oid === oid)) yield* tell()
   }
 
   /** BEFORE … FOR EACH STATEMENT: once, however often foreign keys come back to the table. */
@@ -264,7 +257,7 @@ export class TriggerRun {
     // Later changes are another statement's to those who read them.
     if (isStatement) this.#statement.changes.delete(operation)
     for (const { trigger } of triggers)
-      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes), versions)
+      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes, this.#origin), versions)
   }
 
   /** A generated column is, when a source of it is assigned, or when a trigger may change any. */
@@ -318,6 +311,7 @@ export class TriggerRun {
       on: occasionOf(trigger, operation, this.#table),
       old: old === undefined || old.length === this.#width ? old : old.slice(0, this.#width),
       new: row,
+      madeUnder: this.#origin?.catalog,
       versions,
       within: trigger.timing === 'before' ? this.within : undefined,
       assigned: this.#assigned,
@@ -362,11 +356,24 @@ function occasionOf(trigger: TriggerRow, operation: TriggerOperation, { oid: tab
 const readsChanges = ({ oldTable, newTable, operations }: TriggerRow, operation: TriggerOperation): boolean =>
   (oldTable !== undefined || newTable !== undefined) && operations.includes(operation)
 
-function transitionsOf({ oldTable, newTable }: TriggerRow, changes: Changes | undefined): Transitions {
+function transitionsOf(
+  { oldTable, newTable }: TriggerRow,
+  changes: Changes | undefined,
+  origin: Origin | undefined,
+): Transitions {
   if (changes === undefined || (oldTable === undefined && newTable === undefined)) return NO_TRANSITIONS
-  const tables = new Map<string, RowStore>()
-  if (oldTable !== undefined) tables.set(oldTable, changes.old)
-  if (newTable !== undefined) tables.set(newTable, changes.new)
+  const read = (rows: RowStore): Transition =>
+    origin === undefined
+      ? rows
+      : {
+          get count() {
+            return rows.count
+          },
+          at: (place, catalog) => carriedRow(origin, catalog as Catalog, rows.at(place), undefined),
+        }
+  const tables = new Map<string, Transition>()
+  if (oldTable !== undefined) tables.set(oldTable, read(changes.old))
+  if (newTable !== undefined) tables.set(newTable, read(changes.new))
   return tables
 }
 

@@ -16,7 +16,16 @@ import { assigned, executionOf, type Wanted } from './expressions.ts'
 import { objectToWidth } from './extra-checks.ts'
 import type { Generation } from './generation.ts'
 import type { Frame } from './machine.ts'
-import { attributesOf, type FieldType, fieldsOf, noField, notAssigned, type Variable, withNamedType } from './scope.ts'
+import {
+  asWhole,
+  attributesOf,
+  type FieldType,
+  fieldsOf,
+  noField,
+  notAssigned,
+  type Variable,
+  withNamedType,
+} from './scope.ts'
 
 /** A variable, or a field of one that is a row. */
 export interface Target {
@@ -78,8 +87,7 @@ function wholeOf(frame: Frame, variable: Variable, row: Row | undefined, of: Col
     if (of.types[0] === variable.type || !(value instanceof RecordValue)) return value
     return wholeOf(frame, variable, value.values, columnsOfValue(value))
   }
-  if (row !== undefined)
-    return frame.rowVariables?.fromEarlier(variable.type, row, of.names) ?? rowOf(frame, fields, row, of)
+  if (row !== undefined) return frame.rowVariables?.fromEarlier(variable.type, row, of) ?? rowOf(frame, fields, row, of)
   return rowOfNulls(fields)
 }
 
@@ -141,7 +149,8 @@ function rowFor(frame: Frame, variable: Variable, value: Value, type: Oid): Valu
   if (value === null) return null
   if (!(value instanceof RecordValue)) throw sqlError('42804', 'cannot assign non-composite value to a record variable')
   if (variable.shape === 'record') return withNamedType(frame.session.catalog, value, type)
-  return rowOf(frame, attributesOf(frame.session.catalog, variable.type)!, value.values, columnsOfValue(value))
+  const whole = asWhole(frame.session, value)
+  return rowOf(frame, attributesOf(frame.session.catalog, variable.type)!, whole.values, columnsOfValue(whole))
 }
 
 /** The type of a field, and its place. */
@@ -234,10 +243,11 @@ export function asRow(frame: Frame, value: Value, found: Wanted, type: Oid | und
     throw sqlError('42804', 'cannot return non-composite value from function returning composite type')
   if (type === undefined || found.type === type) return value
   const fields = attributesOf(frame.session.catalog, type)!
-  const { values } = value
+  const whole = asWhole(frame.session, value)
+  const { values } = whole
   if (values.length !== fields.length)
     throw sqlError('42804', 'returned record type does not match expected record type', {
       detail: `Number of returned columns (${values.length}) does not match expected column count (${fields.length}).`,
     })
-  return inDomain(frame, rowOf(frame, fields, values, columnsOfValue(value)), type)
+  return inDomain(frame, rowOf(frame, fields, values, columnsOfValue(whole)), type)
 }

@@ -3,6 +3,7 @@
 import type { CallStmt, Node } from '@pgsql/types'
 import { bindProcedureCall } from '../../binder/binder.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
+import { originOf } from '../../catalog/types/carried.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
 import { callsRoutine } from '../../session/statement.ts'
@@ -90,8 +91,10 @@ function* call(
   next: number,
 ): Task {
   const result = yield* frame.session.server.routines.callProcedure(frame.session, row, values, frame.isTop)
+  const origin = result instanceof RecordValue ? originOf(frame.session.catalog, result.types) : undefined
   renew(frame)
-  if (result instanceof RecordValue)
-    targets.forEach((target, i) => assignValue(frame, target, result.values[i]!, result.types[i]!))
+  if (!(result instanceof RecordValue)) return next
+  const out = frame.taken(origin, result.values)
+  targets.forEach((target, i) => assignValue(frame, target, out[i]!, result.types[i]!))
   return next
 }

@@ -111,9 +111,10 @@ function compileOpen(c: Compiler, statement: StatementOf<'open'>): void {
     const using = compileUsing(c, statement.using)
     c.emit((next) => (frame) => {
       const sql = textToRun(evaluate(frame))
-      const { values, types } = using(frame)
+      const { now, types } = using(frame)
+      renew(frame)
       const inner = makeStatement(onlyStatement(sql), sql, sql, types)
-      return open(frame, variable, { inner }, values, scroll, next)
+      return open(frame, variable, { inner }, now(), scroll, next)
     })
     return
   }
@@ -351,6 +352,6 @@ function* openLoop(frame: Frame, number: number, variable: Variable, ready: Read
   const name = frame.values[variable.slot] as string | null
   if (name !== null && frame.session.portals.has(name)) throw sqlError('42P03', `cursor "${name}" already in use`)
   ;(frame.loops[number] as OpenRows | undefined)?.close()
-  frame.loops[number] = yield* openRows(frame, ready, frame.values.slice(), ending)
+  frame.loops[number] = yield* openRows(frame, ready, () => frame.values, ending)
   return next
 }

@@ -19,6 +19,7 @@ import {
   overSubquery,
 } from '../../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
+import { carried } from '../../catalog/types/carried.ts'
 import { jsonCastsBehind } from '../../catalog/types/json-casts.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { compileValue } from '../../executor/expression/compile.ts'
@@ -37,6 +38,7 @@ import { SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { answered } from '../call.ts'
+import { Result } from '../passing.ts'
 import { type Generation, generationOf } from './generation.ts'
 import type { Frame } from './machine.ts'
 import { locked, type Planned, queryRows, renew } from './queries.ts'
@@ -313,7 +315,8 @@ const isDomain = (b: BindContext, type: Oid): boolean => b.catalog.typeRow(type)
 
 /** A function over the call's values. */
 function simple(session: Backend, e: Expression): Pick<Ready, 'evaluate' | 'often'> {
-  const { catalog, context } = session
+  const { context } = session
+  const catalog = session.catalog.steady()
   const folded = constantFold(e, catalog, context)
   failEarly(folded, session)
   const overValues = rewrite(folded, (node) => {
@@ -336,7 +339,7 @@ function simple(session: Backend, e: Expression): Pick<Ready, 'evaluate' | 'ofte
     const evaluate: Evaluate = (frame) => {
       if (left > 0 && --left === 0) run = compile('often')
       beforeCalls(frame)
-      return afterCalls(frame, run(frame.values))
+      return afterCalls(frame, catalog, e.type, run(frame.values))
     }
     return { evaluate, often: undefined }
   }
@@ -351,9 +354,9 @@ export function beforeCalls({ isVolatile, calls, session }: Frame): void {
 }
 
 /** A function may have changed the catalog or the search path: what was prepared before would read a table that is gone. */
-function afterCalls(frame: Frame, value: Value): Value {
+function afterCalls(frame: Frame, madeUnder: Catalog, type: Oid, value: Value): Value {
   frame.generation = generationOf(frame.session)
-  return value
+  return carried(madeUnder, frame.generation.catalog, type, value, frame.session.context)
 }
 
 const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
@@ -370,13 +373,15 @@ function failEarly(e: Expression, session: Backend): void {
   })
 }
 
-const executions = new WeakMap<Backend, Execution>()
+const executions = new WeakMap<Backend, { readonly version: number; readonly x: Execution }>()
 /** What simple expressions run in: they ask for nothing that one statement has and another has not. */
 export function executionOf(session: Backend): Execution {
   const known = executions.get(session)
-  if (known !== undefined && known.catalog === session.catalog) return known
+  const { catalog } = session
+  // It keeps the calls that it has bound, and those their catalog.
+  if (known !== undefined && known.x.catalog === catalog && known.version === catalog.version) return known.x
   const x = session.runner.newExecution(session.transaction.ensure(), 0, [])
-  executions.set(session, x)
+  executions.set(session, { version: catalog.version, x })
   return x
 }
 
@@ -392,12 +397,18 @@ function asQuery(
 }
 
 function running(planned: Planned): Pick<Ready, 'evaluate' | 'planned' | 'often'> {
-  return { evaluate: (at) => afterCalls(at, answered(at.session, () => oneValue(at, planned)) as Value), planned }
+  const type = planned.prepared.origin?.types[0] ?? OID.text
+  const evaluate: Evaluate = (frame) => {
+    const { catalog, value } = answered(frame.session, () => oneValue(frame, planned)) as Result
+    return afterCalls(frame, catalog, type, value)
+  }
+  return { evaluate, planned }
 }
 
 function* oneValue(frame: Frame, planned: Planned) {
   let found: Row | undefined
-  for (const step of queryRows(frame, yield* locked(frame, planned, frame.values), frame.values)) {
+  const ready = yield* locked(frame, planned, frame.values)
+  for (const step of queryRows(frame, ready, frame.values)) {
     if (!Array.isArray(step)) {
       yield step
       continue
@@ -408,5 +419,5 @@ function* oneValue(frame: Frame, planned: Planned) {
       found = row
     }
   }
-  return found?.[0] ?? null
+  return new Result(ready.prepared.catalog, found?.[0] ?? null)
 }

@@ -1,11 +1,13 @@
 /**
  * Calls of functions and procedures in PL/pgSQL. Compiled bodies are kept, a session's own.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { parameterTypesOf } from '../../binder/binder.ts'
 import { SYSTEM_COLUMNS, VERSION_COLUMNS } from '../../catalog/builtin/system-columns.ts'
-import type { FunctionRow } from '../../catalog/catalog.ts'
+import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { columnInfo } from '../../catalog/descriptors/stored-query.ts'
+import { carriedBack, carriedRow } from '../../catalog/types/carried.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { bindContext } from '../../session/statement.ts'
@@ -17,6 +19,7 @@ import type { Occasion, TriggerEvent } from '../../types/trigger.ts'
 import { ArrayValue, RecordValue, type Row, type Value } from '../../types/value.ts'
 import { inside } from '../context.ts'
 import { KeptRoutines } from '../kept-routines.ts'
+import { argumentsUnder, Result, resultFrom, taken } from '../passing.ts'
 import { isPausing, scopeOf } from '../rights.ts'
 import { columnsOfValue, converted, rowOf } from './assign.ts'
 import { generationOf } from './generation.ts'
@@ -68,7 +71,8 @@ function compiledAt(session: Backend, row: FunctionRow, call: CallInfo): Compile
 }
 
 /** A `record` parameter takes on the named type of its argument, as a `record` variable does. */
-function frameFor(session: Backend, row: FunctionRow, call: CallInfo, args: readonly Value[]): Frame {
+function frameFor(session: Backend, row: FunctionRow, call: CallInfo, given: readonly Value[]): Frame {
+  const args = call.madeUnder === undefined ? given : argumentsUnder(session.catalog, call, given)
   const typed = row.argTypes.includes(OID.record)
     ? args.map((arg, i) => (arg instanceof RecordValue ? withNamedType(session.catalog, arg, call.argTypes[i]!) : arg))
     : args
@@ -76,7 +80,7 @@ function frameFor(session: Backend, row: FunctionRow, call: CallInfo, args: read
 }
 
 /** The value of a function that returns no set. */
-export class PlpgsqlValue extends Call<Value> {
+export class PlpgsqlValue extends Call<Value | Result> {
   readonly #session: Backend
   readonly #row: FunctionRow
   readonly #call: CallInfo
@@ -93,8 +97,10 @@ export class PlpgsqlValue extends Call<Value> {
     return frameFor(this.#session, this.#row, this.#call, this.#args)
   }
 
-  protected result(frame: Frame): Value {
-    return this.#call.columns === undefined ? frame.result : checkedFor(frame, this.#call, this.#row)(frame.result)
+  protected result(frame: Frame): Value | Result {
+    const call = this.#call
+    const value = call.columns === undefined ? frame.result : checkedFor(frame, call, this.#row)(frame.result)
+    return call.madeUnder === undefined ? value : new Result(frame.generation.catalog, value)
   }
 }
 
@@ -106,16 +112,22 @@ export function* runPlpgsqlFunction(
   args: readonly Value[],
 ): Generator<Value | Pause, void, undefined> {
   if (!row.returnsSet) {
-    yield yield* new PlpgsqlValue(session, row, call, args)
+    yield taken(call, yield* new PlpgsqlValue(session, row, call, args))
     return
   }
   const frame = frameFor(session, row, call, args)
   yield* run(frame)
   const fits = checkedFor(frame, call, row)
-  const { rows } = frame
+  const { rows, rowsUnder = [] } = frame
   if (rows === undefined) return
   try {
-    for (const batch of rows.batches()) for (const [value] of batch) yield fits(value!)
+    let [count, at] = [0, 0]
+    for (const batch of rows.batches())
+      for (const [value] of batch) {
+        while (rowsUnder[at + 1]?.first === count) at++
+        count++
+        yield resultFrom(rowsUnder[at]!.catalog, call, fits(value!))
+      }
   } finally {
     rows.close()
   }
@@ -242,18 +254,30 @@ export class PlpgsqlTrigger extends Call<Row | undefined> {
     const { types, names } = ready
     this.#types = types
     const values = ready.values.slice()
-    if (event.old !== undefined) values[ready.old] = new RecordValue(event.old, types, names)
-    if (event.new !== undefined) values[ready.new] = new RecordValue(event.new, types, names)
+    const generation = generationOf(session)
+    const origin = event.madeUnder && { catalog: event.madeUnder as Catalog, types }
+    if (event.old !== undefined)
+      values[ready.old] = new RecordValue(carriedRow(origin, generation.catalog, event.old, undefined), types, names)
+    if (event.new !== undefined)
+      values[ready.new] = new RecordValue(carriedRow(origin, generation.catalog, event.new, undefined), types, names)
     if (ready.system.length > 0) {
       const all = [systemValues(event, 'old'), systemValues(event, 'new')].flat()
       for (const [i, slot] of ready.system.entries()) values[slot] = all[i]!
     }
-    const frame = new Frame(session, ready.compiled.code, values, generationOf(session), IN_A_STATEMENT)
+    const frame = new Frame(session, ready.compiled.code, values, generation, IN_A_STATEMENT)
     frame.transitions = ready.transitions
     return frame
   }
 
   protected result(frame: Frame): Row | undefined {
+    const row = this.#returned(frame)
+    const { madeUnder, on } = this.#event
+    if (row === undefined || madeUnder === undefined || on.timing === 'after') return row
+    const origin = { catalog: frame.generation.catalog, types: this.#types }
+    return carriedRow(origin, madeUnder as Catalog, row, undefined, carriedBack)
+  }
+
+  #returned(frame: Frame): Row | undefined {
     const { result, code } = frame
     if (!(result instanceof RecordValue)) return undefined
     const { level, timing } = this.#event.on

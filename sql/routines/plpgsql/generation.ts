@@ -2,15 +2,20 @@
  * What a function's expressions and queries are prepared under: the catalog, the search path and the settings that literals
  * are read by. Each keeps the generation it was made in; when a call finds that it is another one, it looks whether they still hold.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
 import type { Backend } from '../../session/backend.ts'
 
 export class Generation {
   readonly version: number
+  /** What a call's values are of. */
+  readonly catalog: Catalog
   readonly path: readonly Oid[]
   readonly epoch: number
   constructor(session: Backend) {
     this.version = session.catalog.version
+    this.catalog = session.catalog.steady()
     this.path = session.searchPath
     this.epoch = session.settings.epoch
   }

@@ -1,4 +1,7 @@
 /** LOOP, WHILE, FOR and FOREACH (PostgreSQL 15 manual, 43.6.5 to 43.6.7). A loop over rows is open while its body runs. */
+
+import type { Catalog } from '../../catalog/catalog.ts'
+import { carried } from '../../catalog/types/carried.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { ArrayValue, RecordValue, type Value } from '../../types/value.ts'
@@ -7,7 +10,7 @@ import type { Compiler, StatementOf } from './compiler.ts'
 import { compileCursorLoop } from './cursors.ts'
 import type { Wanted } from './expressions.ts'
 import { back, type Frame, type Task } from './machine.ts'
-import type { Ready } from './queries.ts'
+import type { Given, Ready } from './queries.ts'
 import { compileUsing, dynamicCursor } from './rows.ts'
 import { Scope } from './scope.ts'
 import {
@@ -143,29 +146,27 @@ function compileRows(c: Compiler, loop: StatementOf<'for-query' | 'for-execute'>
       const sql = text(frame)
       const given = using(frame)
       const ready = dynamicCursor(frame, sql, given)
-      return open(frame, number, ready, given.values, ending(frame), next)
+      return open(frame, number, ready, given.now, ending(frame), next)
     })
   } else {
     const query: (frame: Frame) => Ready = c.query(loop.query)
-    c.emit((next) => (frame) => open(frame, number, query(frame), frame.values.slice(), ending(frame), next))
+    c.emit((next) => (frame) => open(frame, number, query(frame), () => frame.values, ending(frame), next))
   }
   compileTaking(c, loop, number, targets, compileAll)
 }
 
-function* open(
-  frame: Frame,
-  number: number,
-  ready: Ready,
-  parameters: readonly Value[],
-  ending: Ending,
-  next: number,
-): Task {
+function* open(frame: Frame, number: number, ready: Ready, parameters: Given, ending: Ending, next: number): Task {
   ;(frame.loops[number] as OpenRows | undefined)?.close()
   frame.loops[number] = yield* openRows(frame, ready, parameters, ending)
   return next
 }
 
 // ── FOREACH ────────────────────────────────────────────────────────────────────────────────────────────────────
+
+interface Parts {
+  readonly all: readonly Value[]
+  readonly madeUnder: Catalog
+}
 
 function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: CompileAll): void {
   const { line, slice } = loop
@@ -192,20 +193,20 @@ function compileForeach(c: Compiler, loop: StatementOf<'foreach'>, compileAll: C
       (slice > 0 && slice > value.dimensions.length && value.elements.length > 0)
     )
       throw sqlError('2202E', `slice dimension (${slice}) is out of the valid range 0..${value.dimensions.length}`)
-    frame.loops[parts] = slicesOf(value, slice)
+    frame.loops[parts] = { all: slicesOf(value, slice), madeUnder: frame.generation.catalog } satisfies Parts
     frame.values[at] = 0
     frame.values[arrayType] = type.type
     return next
   })
   const start = c.next
   c.emit((next) => (frame) => {
-    const all = frame.loops[parts] as readonly Value[]
+    const { all, madeUnder } = frame.loops[parts] as Parts
     const i = frame.values[at] as number
     if (i >= all.length) return done.at
     const { catalog } = frame.session
     const whole = catalog.baseType(frame.values[arrayType] as Wanted['type'])
     const element = slice > 0 ? whole : (catalog.typeRow(whole)?.element ?? OID.text)
-    const value = all[i]!
+    const value = carried(madeUnder, frame.generation.catalog, element, all[i]!, frame.session.context)
     if (targets.length === 1) assignValue(frame, targets[0]!, value, element)
     else if (value instanceof RecordValue) assignRow(frame, targets, value.values, columnsOfValue(value))
     else assignRow(frame, targets, [value], { names: [''], types: [element], typmods: [-1] })

@@ -13,6 +13,8 @@
  */
 
 import type { BindContext } from '../../binder/binder.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import { carriedRow, type Origin } from '../../catalog/types/carried.ts'
 import type { RowStore } from '../../executor/memory/row-store.ts'
 import { Pause, SLICE_OVER } from '../../executor/operator.ts'
 import { Pace } from '../../executor/pace.ts'
@@ -22,7 +24,7 @@ import { sliceOver } from '../../session/scheduler.ts'
 import type { Resting } from '../../session/waits.ts'
 import type { Calls, Retry } from '../../types/calls.ts'
 import { SqlError } from '../../types/error.ts'
-import type { Value } from '../../types/value.ts'
+import type { Row, Value } from '../../types/value.ts'
 import { type Caller, inside } from '../context.ts'
 import { Stepper } from '../stepper.ts'
 import { type Generation, generationOf } from './generation.ts'
@@ -101,6 +103,8 @@ export class Frame implements Retry, Caller {
   transitions: BindContext['transitions']
   /** RETURN NEXT and RETURN QUERY. */
   rows: RowStore | undefined
+  /** From which of them on they are of which catalog. */
+  rowsUnder: { readonly first: number; readonly catalog: Catalog }[] | undefined
 
   constructor(
     session: Backend,
@@ -124,9 +128,14 @@ export class Frame implements Retry, Caller {
     return this.#generation
   }
   set generation(next: Generation) {
-    const isSameCatalog = next.version === this.#generation.version
+    const before = this.#generation
     this.#generation = next
-    if (!isSameCatalog) this.rowVariables?.follow(this.values)
+    if (next.version !== before.version) this.rowVariables?.follow(before.catalog, next.catalog, this.values)
+  }
+
+  /** A row that a query has made, as the call's other values are. */
+  taken(origin: Origin | undefined, row: Row): Row {
+    return carriedRow(origin, this.#generation.catalog, row, this.session.context)
   }
 
   get context(): string {

@@ -6,11 +6,13 @@
  * A body is compiled once a session and choice of argument types; its expressions and queries when they are first needed
  * (expressions.ts, queries.ts). sql/routines/README.md says how a call is made.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import { namesSystemColumns, SYSTEM_COLUMNS } from '../../catalog/builtin/system-columns.ts'
 import type { FunctionRow } from '../../catalog/catalog.ts'
 import { quoteQualified } from '../../catalog/names.ts'
+import { mayBeAltered } from '../../catalog/types/carried.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Backend } from '../../session/backend.ts'
 import { SqlError } from '../../types/error.ts'
@@ -166,7 +168,7 @@ function finish(
       instructions,
       places,
       rowLoops,
-      ofUsersTypes: variables.filter(({ type }) => type >= FIRST_USER_OID),
+      ofUsersTypes: variables.filter(({ type }) => mayBeAltered(type)),
       signature,
     },
     inputs,

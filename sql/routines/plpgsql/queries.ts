@@ -11,6 +11,8 @@
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { bind } from '../../binder/binder.ts'
+import type { Catalog } from '../../catalog/catalog.ts'
+import { carriedRow } from '../../catalog/types/carried.ts'
 import { modifies } from '../../executor/effects.ts'
 import { runPlan } from '../../executor/executor.ts'
 import { OwnWork, Pause, type RowBatch } from '../../executor/operator.ts'
@@ -71,6 +73,8 @@ export interface UtilityText {
 }
 
 export type Ready<F extends Asking = Frame> = Planned<F> | UtilityText
+/** A statement's parameters under the call's catalog, which may be another one after each wait. */
+export type Given = () => readonly Value[]
 export type Steps = Generator<Pause | RowBatch, number, undefined>
 
 /** Runs after which generated code pays for itself. */
@@ -368,25 +372,34 @@ export function* utilityRows(
   // Once begun, it would go on after its statement has failed.
   if (session.mustAnswer && !AT_ONCE.has(utility.tag)) yield* refuseToWait()
   const rows: Row[] = []
+  const catalogs: Catalog[] = []
   let fields: readonly Field[] = []
+  let tag: string
   const sink = {
     ...silentSink(session, 'PL/pgSQL'),
     fields: (given: readonly Field[]) => void (fields = given),
-    row: (row: Row) => void rows.push([...row]),
+    row: (row: Row) => {
+      rows.push([...row])
+      catalogs.push(session.catalog.steady())
+    },
   }
   const leave = keepCallers(session, frame.isTop === true, fragment === undefined ? [] : [contextOf(fragment)])
   try {
     const running = keepingScope(session, () =>
       session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
     )
-    const tag = running instanceof Promise ? yield* ownWork(session, running) : running
-    return { rows, fields, tag }
+    tag = running instanceof Promise ? yield* ownWork(session, running) : running
   } catch (thrown) {
     throw fragment === undefined ? toSqlError(thrown) : inQuery(toSqlError(thrown), fragment)
   } finally {
     leave()
     renew(frame)
   }
+  // Others have had their turns since the rows were given.
+  const types = fields.map(({ type }) => type.oid)
+  const asNow = (row: Row, i: number): Row =>
+    carriedRow({ catalog: catalogs[i]!, types }, frame.generation.catalog, row, session.context)
+  return { rows: rows.map(asNow), fields, tag }
 }
 
 export const commandOf = (tag: string): string =>

@@ -1,6 +1,8 @@
 /** SQL statements, PERFORM and EXECUTE, where their rows go, and RETURN NEXT and QUERY (PostgreSQL 15 manual, 43.5 and 43.6.1). */
+
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { carried } from '../../catalog/types/carried.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause } from '../../executor/operator.ts'
 import { sqlError } from '../../types/error.ts'
@@ -21,8 +23,9 @@ import { compileCall } from './calls.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import type { Wanted } from './expressions.ts'
 import { askedBy, objectTo } from './extra-checks.ts'
+import { generationOf } from './generation.ts'
 import type { Frame, Task } from './machine.ts'
-import { dynamic, locked, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
+import { dynamic, type Given, locked, type Planned, queryRows, quickRow, type Ready, utilityRows } from './queries.ts'
 import { attributesOf, notAssigned, type Variable } from './scope.ts'
 import { asCursor, columnsOfFields, openSource } from './source.ts'
 import { notOneRow } from './strict.ts'
@@ -165,15 +168,21 @@ function* execute(
       throw notOneRow(frame, planned, parameters, count, to.printsParameters)
     if (isCounted && count > 1)
       objectTo(frame.session, 'too_many_rows', () => notOneRow(frame, planned, parameters, count, to.printsParameters))
-    assignRow(frame, to.targets, first, columnsOf(planned.prepared))
+    assignRow(frame, to.targets, first && afterQuery(frame, planned, first), columnsOf(planned.prepared))
   }
   return next
+}
+
+/** Its functions and triggers, or others, may have altered types while it ran. */
+function afterQuery(frame: Frame, { prepared }: Planned, row: Row): Row {
+  frame.generation = generationOf(frame.session)
+  return frame.taken(prepared.origin, row)
 }
 
 const noData = () => sqlError('42601', 'INTO used with a command that cannot return data')
 
 function* utility(frame: Frame, statement: Ready, to: Destination | undefined, next: number): Task {
-  deliver(frame, yield* outcomeOf(frame, statement, frame.values.slice()), to)
+  deliver(frame, yield* outcomeOf(frame, statement, () => frame.values.slice()), to)
   return next
 }
 
@@ -185,22 +194,23 @@ interface Outcome {
   readonly columns?: Columns | undefined
 }
 
-function* outcomeOf(frame: Frame, ready: Ready, values: readonly Value[]): Generator<Pause, Outcome, undefined> {
+function* outcomeOf(frame: Frame, ready: Ready, values: Given): Generator<Pause, Outcome, undefined> {
   if ('utility' in ready) {
-    const { rows, fields, tag } = yield* utilityRows(frame, ready, values)
+    const { rows, fields, tag } = yield* utilityRows(frame, ready, values())
     // CREATE TABLE AS, CREATE MATERIALIZED VIEW and COPY tell their rows in the tag.
     const count = Number(/ (\d+)$/.exec(tag)?.[1] ?? rows.length)
     return { count, first: rows[0], columns: fields.length === 0 ? undefined : columnsOfFields(fields) }
   }
   let first: Row | undefined
-  const planned = yield* locked(frame, ready, values)
-  const steps = queryRows(frame, planned, values)
+  const planned = yield* locked(frame, ready, values())
+  const steps = queryRows(frame, planned, values())
   try {
     let step = steps.next()
     for (; !step.done; step = steps.next()) {
       if (Array.isArray(step.value)) first ??= step.value[0]?.slice()
       else yield step.value
     }
+    first &&= afterQuery(frame, planned, first)
     return { count: step.value, first, columns: planned.prepared.fields && columnsOf(planned.prepared) }
   } finally {
     steps.return(0)
@@ -241,6 +251,7 @@ function onlyQuery(ready: Ready, what: string): Planned {
 interface Using {
   readonly values: readonly Value[]
   readonly types: readonly Oid[]
+  readonly now: Given
 }
 
 export function compileUsing(c: Compiler, fragments: readonly Fragment[]): (frame: Frame) => Using {
@@ -248,8 +259,16 @@ export function compileUsing(c: Compiler, fragments: readonly Fragment[]): (fram
   const evaluates = fragments.map((fragment, i) => c.value(fragment, undefined, ({ type }) => (types[i] = type)))
   return (frame) => {
     // Each type is taken at once: a later expression may call this function again, with other types.
-    const given = evaluates.map((evaluate, i) => ({ value: evaluate(frame), type: types[i]! }))
-    return { values: given.map(({ value }) => value), types: given.map(({ type }) => type) }
+    const given = evaluates.map((evaluate, i) => ({
+      value: evaluate(frame),
+      type: types[i]!,
+      catalog: frame.generation.catalog,
+    }))
+    const now = () =>
+      given.map(({ value, type, catalog }) =>
+        carried(catalog, frame.generation.catalog, type, value, frame.session.context),
+      )
+    return { values: now(), types: given.map(({ type }) => type), now }
   }
 }
 
@@ -279,7 +298,7 @@ function* executeText(frame: Frame, text: string, using: Using, to: Destination 
         hint: 'You might want to use EXECUTE ... INTO or EXECUTE CREATE TABLE ... AS instead.',
       })
     last = ready
-    outcome = yield* outcomeOf(frame, ready, using.values)
+    outcome = yield* outcomeOf(frame, ready, using.now)
   }
   frame.rowCount = outcome.count
   if (to?.strict && outcome.columns !== undefined && outcome.count !== 1 && last !== undefined && 'prepared' in last)
@@ -298,6 +317,9 @@ export const dynamicCursor = (frame: Frame, text: Value, { types, values }: Usin
 
 function add(frame: Frame, values: readonly Value[]): void {
   frame.rows ??= new RowStore(frame.session.runner.newExecution(frame.session.transaction.ensure(), 0, []))
+  const { catalog } = frame.generation
+  frame.rowsUnder ??= []
+  if (frame.rowsUnder.at(-1)?.catalog !== catalog) frame.rowsUnder.push({ first: frame.rows.count, catalog })
   frame.rows.add(values.map((value) => [value]))
 }
 
@@ -368,7 +390,7 @@ function compileReturnQuery(c: Compiler, statement: StatementOf<'return-query' |
   if (!c.returns.isSet) throw noSet('RETURN QUERY', at)
   if (statement.kind === 'return-query') {
     const ready = c.query(statement.query)
-    c.emit((next) => (frame) => addRows(c, frame, [ready(frame)], frame.values, next))
+    c.emit((next) => (frame) => addRows(c, frame, [ready(frame)], () => frame.values, next))
     return
   }
   const text = c.text(statement.text)
@@ -376,21 +398,15 @@ function compileReturnQuery(c: Compiler, statement: StatementOf<'return-query' |
   c.emit((next) => (frame) => {
     const sql = textToRun(text(frame))
     const given = using(frame)
-    return addRows(c, frame, dynamic(frame, sql, given.types, given.values), given.values, next)
+    return addRows(c, frame, dynamic(frame, sql, given.types, given.values), given.now, next)
   })
 }
 
-function* addRows(
-  c: Compiler,
-  frame: Frame,
-  statements: Iterable<Ready>,
-  parameters: readonly Value[],
-  next: number,
-): Task {
+function* addRows(c: Compiler, frame: Frame, statements: Iterable<Ready>, parameters: Given, next: number): Task {
   let count: number | undefined
   for (const statement of statements) {
-    const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters)
-    const { columns, steps } = yield* openSource(frame, ready, parameters)
+    const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters())
+    const { columns, steps } = yield* openSource(frame, ready, parameters())
     const caller = { context: ready.fragment && contextOf(ready.fragment) }
     const make = inside(frame.session, caller, () => maker(c, frame, columns))
     count = 0

@@ -7,9 +7,11 @@
 
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Variables } from '../../binder/binder.ts'
-import type { Catalog, RelationRow } from '../../catalog/catalog.ts'
+import type { Catalog, ColumnRow, RelationRow } from '../../catalog/catalog.ts'
+import { areAlike, fromColumns } from '../../catalog/types/carried.ts'
 import { DEFAULT_COLLATION } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
+import type { Backend } from '../../session/backend.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import { typmodAt } from '../../types/record/declared-fields.ts'
@@ -115,7 +117,7 @@ export const recordsAmong = (values: readonly Value[]): Variables => ({
   fields: (parameter) => fieldsOfValue(values[parameter - 1]),
 })
 
-export function attributesOf(catalog: Catalog, type: Oid): readonly FieldType[] | undefined {
+export function attributesOf(catalog: Catalog, type: Oid): readonly ColumnRow[] | undefined {
   let row = catalog.typeRow(type)
   while (row?.kind === 'd') row = catalog.typeRow(row.baseType)
   const relation = row === undefined ? undefined : catalog.relation(row.relation)
@@ -124,10 +126,10 @@ export function attributesOf(catalog: Catalog, type: Oid): readonly FieldType[] 
   if (fields === undefined) attributes.set(relation, (fields = relation.columns.filter((column) => !column.dropped)))
   return fields
 }
-const attributes = new WeakMap<RelationRow, readonly FieldType[]>()
+const attributes = new WeakMap<RelationRow, readonly ColumnRow[]>()
 
 /** A record that was given a row of a named type is of that type. Its list of names, which its changed copies share, tells which. */
-const namedTypes = new WeakMap<readonly string[], Oid>()
+const namedTypes = new WeakMap<readonly string[], { readonly type: Oid; readonly fields: readonly ColumnRow[] }>()
 const namesOfFields = new WeakMap<readonly FieldType[], readonly string[]>()
 
 export function withNamedType(catalog: Catalog, row: RecordValue, type: Oid): RecordValue {
@@ -137,20 +139,29 @@ export function withNamedType(catalog: Catalog, row: RecordValue, type: Oid): Re
   if (names === undefined) {
     names = fields.map(({ name }) => name)
     namesOfFields.set(fields, names)
-    namedTypes.set(names, catalog.baseType(type))
+    namedTypes.set(names, { type: catalog.baseType(type), fields })
   }
   return new RecordValue(row.values, row.types, names, row.collations)
 }
 
-const typeByNames = (names: readonly string[] | undefined): Oid | undefined => names && namedTypes.get(names)
+const typeByNames = (names: readonly string[] | undefined): Oid | undefined => names && namedTypes.get(names)?.type
+
+/** Such a record keeps its fields when the type is altered. As a whole it is a row of the type as that is now. */
+export function asWhole({ catalog, context }: Backend, row: RecordValue): RecordValue {
+  const named = row.names && namedTypes.get(row.names)
+  const fields = named && attributesOf(catalog, named.type)
+  if (named === undefined || fields === undefined || fields === named.fields || areAlike(fields, named.fields))
+    return row
+  return fromColumns(catalog, named.type, named.fields, row, context)
+}
 
 /** `record` again once the named type has other fields than the row. */
 function typeOfRecord(catalog: Catalog, value: Value): Oid {
   if (!(value instanceof RecordValue)) return OID.record
-  const type = typeByNames(value.names)
-  const fields = type === undefined ? undefined : attributesOf(catalog, type)
-  const fits = (field: FieldType, i: number): boolean => field.type === value.types[i] && field.name === value.names![i]
-  return fields?.length === value.types.length && fields.every(fits) ? type! : OID.record
+  const named = value.names && namedTypes.get(value.names)
+  const fields = named && attributesOf(catalog, named.type)
+  if (named === undefined || fields === undefined || !areAlike(fields, named.fields)) return OID.record
+  return fields.every(({ type }, i) => type === value.types[i]) ? named.type : OID.record
 }
 
 /** System columns of OLD and NEW are no fields of their rows, but variables beside them. */

@@ -3,6 +3,7 @@
  *
  *     FOR line IN EXECUTE 'EXPLAIN ' || query LOOP …
  */
+import { type Origin, originOf } from '../../catalog/types/carried.ts'
 import type { Pause } from '../../executor/operator.ts'
 import type { Field } from '../../session/session.ts'
 import { sqlError } from '../../types/error.ts'
@@ -15,6 +16,7 @@ import { contextOf } from './texts.ts'
 
 export interface Source {
   readonly columns: Columns
+  readonly origin: Origin | undefined
   readonly steps: Steps
 }
 
@@ -53,9 +55,14 @@ export function* openSource(
       throw sqlError('42601', `${nameOf(ready)} query does not return tuples`)
     })
   if (!('utility' in ready))
-    return { columns: columnsOf(ready.prepared), steps: queryRows(frame, ready, parameters, demand) }
+    return {
+      columns: columnsOf(ready.prepared),
+      origin: ready.prepared.origin,
+      steps: queryRows(frame, ready, parameters, demand),
+    }
   const { rows, fields } = yield* utilityRows(frame, ready, parameters)
-  return { columns: columnsOfFields(fields), steps: given(rows) }
+  const columns = columnsOfFields(fields)
+  return { columns, origin: originOf(frame.generation.catalog, columns.types), steps: given(rows) }
 }
 
 export const columnsOfFields = (fields: readonly Field[]): Columns => ({

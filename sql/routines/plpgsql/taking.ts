@@ -1,14 +1,15 @@
 /** Loops over rows that are open while the body runs: a query's, or a cursor's. */
 
 import type { ReadView } from '../../../storage/kv/kv.ts'
+import type { Origin } from '../../catalog/types/carried.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
 import type { Pause, RowBatch } from '../../executor/operator.ts'
 import { mayBeReadLater, readsAgain, runsOnDemand } from '../../session/utilities/cursor-plans.ts'
-import type { Row, Value } from '../../types/value.ts'
+import type { Row } from '../../types/value.ts'
 import { assignRow, type Columns, type Target } from './assign.ts'
 import type { Compiler, StatementOf } from './compiler.ts'
 import { back, type Frame, type Task } from './machine.ts'
-import { locked, type Ready, type Steps } from './queries.ts'
+import { type Given, locked, type Ready, type Steps } from './queries.ts'
 import { asCursor, openSource } from './source.ts'
 import type { Name, Statement } from './tree.ts'
 
@@ -39,14 +40,17 @@ export function compileBody(
 /** Rows that are read as the loop takes them, or all at first where reading on later would see what has changed since. */
 export class OpenRows {
   readonly columns: Columns
+  /** Undefined also for a cursor's rows, which FETCH has carried over. */
+  readonly origin: Origin | undefined
   readonly #steps: Steps
   #batch: RowBatch = []
   #next = 0
   /** The rows are those of RETURNING. */
   isChange = false
   #release: (() => void) | undefined
-  constructor(columns: Columns, steps: Steps) {
+  constructor(columns: Columns, steps: Steps, origin?: Origin) {
     this.columns = columns
+    this.origin = origin
     this.#steps = steps
   }
   /** A query's tables are in use until the loop ends, even if its rows were read ahead. */
@@ -96,26 +100,26 @@ const mayLeave = (part: unknown): boolean =>
   part !== null &&
   (('kind' in part && (part.kind === 'exit' || part.kind === 'return')) || Object.values(part).some(mayLeave))
 
-export function* openRows(frame: Frame, statement: Ready, parameters: readonly Value[], ending: Ending) {
+export function* openRows(frame: Frame, statement: Ready, parameters: Given, ending: Ending) {
   const { session } = frame
-  const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters)
+  const ready = 'utility' in statement ? statement : yield* locked(frame, statement, parameters())
   const whole = ending === 'commit'
   const mayStop = ending === 'exit' && !('utility' in ready) && mayBeReadLater(ready.prepared, session.catalog)
   const isLazy = mayStop || (!whole && !('utility' in ready) && runsOnDemand(ready.prepared, session.catalog))
-  const { columns, steps } = yield* openSource(frame, asCursor([ready]), parameters, {
+  const { columns, origin, steps } = yield* openSource(frame, asCursor([ready]), parameters().slice(), {
     isCursor: true,
     isLazy,
     mayStop,
   })
-  if (isLazy) return new OpenRows(columns, fetched(frame, steps)).over(frame, ready)
+  if (isLazy) return new OpenRows(columns, fetched(frame, steps), origin).over(frame, ready)
   if ('utility' in ready || (!whole && !readsAgain(ready.prepared.planned.plan, session.catalog)))
-    return new OpenRows(columns, steps).over(frame, ready)
+    return new OpenRows(columns, steps, origin).over(frame, ready)
   const store = new RowStore(session.runner.newExecution(session.transaction.ensure(), 0, []))
   for (const step of steps) {
     if (Array.isArray(step)) store.add(step)
     else yield step
   }
-  return new OpenRows(columns, kept(store)).over(frame, ready)
+  return new OpenRows(columns, kept(store), origin).over(frame, ready)
 }
 
 /** How many rows PostgreSQL's loops fetch, and therefore lock, at first and from then on. */
@@ -198,7 +202,7 @@ export function compileTaking(
     const rows = frame.loops[number] as OpenRows
     const row = rows.peek()
     if (row === undefined) return more(frame, rows)
-    assignRow(frame, targets, row, rows.columns)
+    assignRow(frame, targets, frame.taken(rows.origin, row), rows.columns)
     frame.values[any] = true
     rows.pass()
     return next

@@ -14,6 +14,7 @@
 
 import type { DeclareCursorStmt, FetchDirection, FetchStmt } from '@pgsql/types'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
+import { carriedRow, originOf } from '../../catalog/types/carried.ts'
 import { hasEffects, modifies } from '../../executor/effects.ts'
 import { rowsAtOnce } from '../../executor/memory/memory.ts'
 import { RowStore } from '../../executor/memory/row-store.ts'
@@ -256,7 +257,11 @@ export function declareOverRows(
     count: rows.length,
     complete: true,
   }
-  session.portals.set(name, { ...newPortal(name, statement, [], [], undefined), fields, done: true, cursor })
+  const origin = originOf(
+    session.catalog,
+    fields.map(({ type }) => type.oid),
+  )
+  session.portals.set(name, { ...newPortal(name, statement, [], [], undefined), fields, origin, done: true, cursor })
 }
 
 /** An error of what the rows hold: DECLARE, which gives none of them, does not fail for it. */
@@ -458,7 +463,13 @@ export function nextAtHand(session: Backend, portal: Portal): Row | undefined | 
     row = made
   } else return 'more'
   cursor.position++
-  return row.slice(0, row.length - cursor.keys.length)
+  return asNow(session, portal, row.slice(0, row.length - cursor.keys.length))
+}
+
+/** The types of its labels and rows may have been altered since the cursor was opened. */
+function asNow(session: Backend, portal: Portal, row: Row): Row {
+  const origin = portal.prepared?.origin ?? portal.origin
+  return origin === undefined ? row : carriedRow(origin, session.catalog, row, session.context)
 }
 
 /** A driver's portal becomes a cursor where it locks rows and is read in portions: it then locks only what it gives. */
@@ -549,7 +560,7 @@ class Reader {
     for (const row of rows) {
       sent++
       if (silent) continue
-      this.#sink.row(hidden > 0 ? row.slice(0, row.length - hidden) : row)
+      this.#sink.row(asNow(this.#session, this.#portal, hidden > 0 ? row.slice(0, row.length - hidden) : row))
       if (sent % PIECE === 0) {
         const slow = this.#sink.flow()
         if (slow !== undefined) await this.#session.waits.interruptible(slow, 'Client')

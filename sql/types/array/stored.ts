@@ -70,6 +70,8 @@ const WIDTHS: Partial<Record<RowStorage['kind'], number>> = {
   timestamp: 8,
 }
 
+export const liesAlike = (a: Type, b: Type): boolean => WIDTHS[a.storage.kind] === WIDTHS[b.storage.kind]
+
 /** Steps over a value of which only the way it lies is known. */
 export function skipStored(kind: RowStorage['kind'], reader: StoredReader): void {
   reader.at += WIDTHS[kind] ?? 4 + reader.from.readUInt32BE(reader.at)

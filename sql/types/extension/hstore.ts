@@ -11,7 +11,7 @@ import { domainCheck } from '../json/populate.ts'
 import { readNode, writeNode } from '../json/stored.ts'
 import { type Hashed, hash32, hash64 } from '../misc/hash.ts'
 import { OID } from '../oids.ts'
-import { columnsOfRecord, compositeColumns, recordOf } from '../record/composite.ts'
+import { columnsOfRecord, compositeColumns, fieldsAt, recordOf } from '../record/composite.ts'
 import { compareText } from '../text/chars.ts'
 import { receiveText } from '../text/encodings.ts'
 import type { Type, TypeContext } from '../type.ts'
@@ -211,9 +211,10 @@ const populateRecord = bound<[RecordValue | null, Jsonb | null]>((call) => {
     const columns = named ?? (base === null ? undefined : columnsOfRecord(base))
     if (columns === undefined) throw unregistered()
     const pairs = pairsOf(given)
+    const kept = base && fieldsAt(columns, base)
     const values = columns.map(({ name, type: wanted, typmod }, i) => {
       const text = pairs.get(name)
-      if (text === undefined && base !== null) return base.values[i] ?? null
+      if (text === undefined && kept !== null) return kept[i] ?? null
       const column = context.type(wanted)
       if (typeof text === 'string') return column.input(text, typmod, context)
       column.checkNull?.(context)

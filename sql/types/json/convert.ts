@@ -10,7 +10,7 @@ import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { parseDecimal } from '../number/numeric.ts'
 import { OID } from '../oids.ts'
-import { compositeColumns } from '../record/composite.ts'
+import { asShown, compositeColumns } from '../record/composite.ts'
 import { DEFAULT_SETTINGS } from '../settings.ts'
 import { joined } from '../text/long.ts'
 import type { TypeContext } from '../type.ts'
@@ -147,7 +147,7 @@ export function jsonWriter(type: Oid, context: TypeContext, pretty = false): (va
       const fields = rowWriter((column) => jsonWriter(column, context))
       return (value) => {
         if (value === null) return 'null'
-        const row = value as RecordValue
+        const row = asShown(value as RecordValue)
         const { writers, names } = fields(row)
         return `{${row.values.map((field, i) => `${quoteJson(names[i]!)}:${writers[i]!(field)}`).join(separator)}}`
       }
@@ -208,7 +208,7 @@ export function nodeMaker(type: Oid, context: TypeContext): (value: Value) => Js
       let places: (readonly [string, number])[] = []
       return (value) => {
         if (value === null) return null
-        const row = value as RecordValue
+        const row = asShown(value as RecordValue)
         const { writers, names } = fields(row)
         if (names !== sortedNames) places = [...inKeyOrder(names.map((name, i) => [name, i] as const))]
         sortedNames = names

@@ -11,7 +11,7 @@ import { mapMany } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { bound, type CallInfo, type FunctionBody, type FunctionTable, set } from '../function.ts'
 import { OID } from '../oids.ts'
-import { type CompositeColumn, columnsOfRecord, compositeColumns, recordOf } from '../record/composite.ts'
+import { type CompositeColumn, columnsOfRecord, compositeColumns, fieldsAt, recordOf } from '../record/composite.ts'
 import type { TypeContext } from '../type.ts'
 import type { ArrayValue, Jsonb, JsonNode, RecordValue, Value } from '../value.ts'
 import { isoContext } from './convert.ts'
@@ -172,14 +172,15 @@ function populateRow(
 ): RecordValue {
   if (view.kind !== 'object')
     throw sqlError('22023', `cannot call populate_composite on ${view.kind === 'array' ? 'an array' : 'a scalar'}`)
+  const kept = base && fieldsAt(columns, base)
   const values = columns.map((column, i) => {
     const field = view.field(column.name)
-    if (field === undefined && base !== undefined) return base.values[i] ?? null
+    if (field === undefined && kept !== undefined) return kept[i] ?? null
     if (field === undefined) {
       context.type(column.type).checkNull?.(context)
       return null
     }
-    return populate(field, column.type, column.typmod, context, column.name, base?.values[i])
+    return populate(field, column.type, column.typmod, context, column.name, kept?.[i])
   })
   return recordOf(columns, values)
 }

@@ -9,7 +9,7 @@
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { BinaryReader, isOtherType, receiveItem, sendItem } from '../array/binary.ts'
-import { readStored, type StoredReader, skipStored, writeStored } from '../array/stored.ts'
+import { liesAlike, readStored, type StoredReader, skipStored, writeStored } from '../array/stored.ts'
 import { sqlError } from '../error.ts'
 import { OID } from '../oids.ts'
 import { withMarksDoubled } from '../text/long.ts'
@@ -25,7 +25,27 @@ export interface CompositeColumn {
 
 export interface CompositeType extends Type {
   readonly columns: readonly CompositeColumn[]
+  readonly attributes: readonly StoredAttribute[]
 }
+
+/** A row for a statement that began before its type was altered. That reads the fields that it knows; what is stored and shown is `meant`. */
+export class StandIn extends RecordValue {
+  readonly meant: RecordValue
+  readonly type: Oid
+  /** Has the type as `meant` is of it. */
+  readonly lookup: TypeLookup
+  constructor({ values, types, names }: RecordValue, meant: RecordValue, type: Oid, lookup: TypeLookup) {
+    super(values, types, names)
+    this.meant = meant
+    this.type = type
+    this.lookup = lookup
+  }
+}
+
+export const asShown = (record: RecordValue): RecordValue => (record instanceof StandIn ? record.meant : record)
+
+export const alteredMeanwhile = (type: string) =>
+  sqlError('40001', `type ${type} was altered while a value of it was in use`)
 
 /** A composite type's columns; undefined for every other type, and for anonymous records. */
 export const compositeColumns = (type: Type): readonly CompositeColumn[] | undefined =>
@@ -87,14 +107,16 @@ function parseRecord(text: string, count: number): (string | null)[] {
 const quoteField = (text: string) =>
   text === '' || /[ \t-\r"\\(),]/.test(text) ? `"${/["\\]/.test(text) ? withMarksDoubled(text) : text}"` : text
 
-function printRecord(record: RecordValue, context: TypeContext): string {
+function printRecord(given: RecordValue, context: TypeContext): string {
+  const record = asShown(given)
   const fields = record.values.map((value, i) =>
     value === null ? '' : quoteField(context.type(record.types[i]!).output(value, context)),
   )
   return `(${fields.join()})`
 }
 
-function sendRecord(record: RecordValue, to: ByteWriter, context: TypeContext): void {
+function sendRecord(given: RecordValue, to: ByteWriter, context: TypeContext): void {
+  const record = asShown(given)
   to.int32(record.values.length)
   record.values.forEach((value, i) => {
     to.uint32(record.types[i]!)
@@ -289,6 +311,32 @@ export type StoredAttribute = number | RowStorage['kind']
 /** Values with attributes that were added after their reader's statement began: they are written back as they were stored. */
 const newer = new WeakMap<RecordValue, { readonly type: Oid; readonly stored: Buffer }>()
 
+export function storedWhole(record: RecordValue, type: Oid): Buffer | undefined {
+  const whole = newer.get(record)
+  return whole?.type === type ? whole.stored : undefined
+}
+
+/** By the `types` of the rows that a type makes: the attributes that it had then. */
+const layouts = new WeakMap<readonly Oid[], { readonly type: Oid; readonly attributes: readonly StoredAttribute[] }>()
+
+/** Undefined: the row was not read or made by that type, but by ROW(…) for example. */
+export function attributesOfValue({ types }: RecordValue, type: Oid): readonly StoredAttribute[] | undefined {
+  const layout = layouts.get(types)
+  return layout?.type === type ? layout.attributes : undefined
+}
+
+/** A row's fields in the places of these columns, if it was made before or after them. */
+export function fieldsAt(columns: readonly CompositeColumn[], record: RecordValue): readonly Value[] {
+  const { types } = headOf(columns)
+  const now = types === record.types ? undefined : layouts.get(types)
+  const own = now && attributesOfValue(record, now.type)
+  if (own === undefined) return record.values
+  return columns.map((_, i) => {
+    const at = own[now!.attributes.indexOf(i)]
+    return typeof at === 'number' ? record.values[at]! : null
+  })
+}
+
 /**
  * A named row type. A row stored with fewer attributes than the type has now reads NULL for the later ones; what was stored
  * of attributes that are dropped is stepped over. `attributes`: in order; without it each is a column.
@@ -300,10 +348,32 @@ export function compositeType(
   lookup: TypeLookup,
   attributes: readonly StoredAttribute[] = columns.map((_, i) => i),
 ): CompositeType {
+  const head = headOf(columns)
+  layouts.set(head.types, { type: typeOid, attributes })
+  const hasDropped = attributes.length > columns.length
+  const write = ({ values, types }: RecordValue, own: readonly StoredAttribute[], to: ByteWriter): void => {
+    // A field that is written in another width than it is read in would have the reader go beyond the value's end.
+    if (types !== head.types)
+      for (let i = 0; i < own.length; i++) {
+        const at = own[i]
+        const column = attributes[i]
+        if (typeof at !== 'number' || typeof column !== 'number' || types[at] === head.types[column]) continue
+        if ((values[at] ?? null) !== null && !liesAlike(lookup.type(types[at]!), lookup.type(head.types[column]!)))
+          throw alteredMeanwhile(name)
+      }
+    to.int16(own.length)
+    writeValues(
+      own.map((at) => (typeof at === 'number' ? (values[at] ?? null) : null)),
+      own.map((at) => types[typeof at === 'number' ? at : 0]!),
+      to,
+      lookup,
+    )
+  }
   return {
     oid: typeOid,
     name,
     columns,
+    attributes,
     elementOid: oid(0),
     delimiter: ',',
     input: (text, _typmod, context) => {
@@ -323,23 +393,20 @@ export function compositeType(
     storage: {
       kind: 'bytes',
       write: (value, to) => {
-        const whole = newer.get(value as RecordValue)
-        if (whole?.type === typeOid) {
-          to.bytes(whole.stored)
+        const record = value as RecordValue
+        if (record instanceof StandIn && record.type === typeOid) {
+          const { storage } = record.lookup.type(typeOid)
+          if (storage.kind === 'bytes') storage.write(record.meant, to)
           return
         }
-        const hasDropped = attributes.length > columns.length
-        const { values, types } = hasDropped ? inShapeOf(columns, value as RecordValue) : (value as RecordValue)
-        to.int16(attributes.length)
-        writeValues(
-          attributes.map((at) => (typeof at === 'number' ? (values[at] ?? null) : null)),
-          attributes.map((at) => types[typeof at === 'number' ? at : 0]!),
-          to,
-          lookup,
-        )
+        const whole = storedWhole(record, typeOid)
+        const own = record.types === head.types ? attributes : attributesOfValue(record, typeOid)
+        if (whole !== undefined) to.bytes(whole)
+        else if (own !== undefined) write(record, own, to)
+        else write(hasDropped ? inShapeOf(columns, record) : record, attributes, to)
       },
       read: (from, start, end) => {
-        const { types } = headOf(columns)
+        const { types } = head
         const values: Value[] = types.map(() => null)
         const count = from.readInt16BE(start)
         const bitmap = start + 2
