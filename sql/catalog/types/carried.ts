@@ -7,14 +7,19 @@
  *                                 │ argument            ▲ result
  *     function    (b, n)         (2,)  ─── n := 7 ──►  (2,7)
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
+import { SqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import {
   alteredMeanwhile,
   attributesOfValue,
+  type CompositeColumn,
   type CompositeType,
+  recordApart,
   recordOf,
   StandIn,
+  type StoredAttribute,
   storedWhole,
 } from '../../types/record/composite.ts'
 import type { TypeContext, TypeLookup } from '../../types/type.ts'
@@ -56,14 +61,17 @@ export function carriedRow(origin: Origin | undefined, to: Catalog, row: Row, re
 }
 
 /** A row of the type as it is, from one that has the columns `before`. */
-export const fromColumns = (
+export function fromColumns(
   catalog: Catalog,
   type: Oid,
   before: readonly Pick<ColumnRow, 'number'>[],
   record: RecordValue,
   reader: Reader,
-): RecordValue =>
-  reshaped(catalog, type, record, reader, (number) => before.findIndex((column) => column.number === number))
+): RecordValue {
+  const places: StoredAttribute[] = []
+  for (const [at, { number }] of before.entries()) places[number - 1] = at
+  return reshaped({ from: catalog, to: catalog, reader, isBack: false }, type, record, places)
+}
 
 interface Way {
   readonly from: Catalog
@@ -120,7 +128,7 @@ function movedLabel({ to, isBack }: Way, type: TypeRow, text: string): string {
 
 /** `record` is `given` with its fields carried over. */
 function movedRecord(way: Way, type: Oid, record: RecordValue, given: RecordValue): Value {
-  const { from, to, reader, isBack } = way
+  const { from, to, isBack } = way
   if (given instanceof StandIn) {
     const catalog = given.lookup as Catalog
     return catalog.version === to.version ? given.meant : moved({ ...way, from: catalog }, type, given.meant)
@@ -130,11 +138,11 @@ function movedRecord(way: Way, type: Oid, record: RecordValue, given: RecordValu
   if (stored !== undefined && now.storage.kind === 'bytes') return now.storage.read(stored, 0, stored.length)
   // DDL, and built-in functions that ask the session for a type, may make rows in another shape than their statement's.
   const attributes = attributesOfValue(record, type) ?? (hasShape(record, before, now) ? before.attributes : undefined)
-  if (attributes === undefined) return record
-  const made = reshaped(to, type, record, reader, (number) => {
-    const place = attributes[number - 1]
-    return typeof place === 'number' ? place : -1
-  })
+  if (attributes === undefined) {
+    if (isBack && record.values.length !== now.columns.length) throw alteredMeanwhile(now.name)
+    return record
+  }
+  const made = reshaped(way, type, record, attributes)
   return isBack && !isLater(now, before) ? new StandIn(made, given, type, from) : made
 }
 
@@ -151,21 +159,70 @@ const isLater = (a: CompositeType, b: CompositeType): boolean =>
   a.attributes.length > b.attributes.length ||
   (a.attributes.length === b.attributes.length && a.columns.length < b.columns.length)
 
-/** `placeOf`: where the record has the attribute of that number; -1: nowhere. */
+/** A field that its attribute has lost, or that has got another type. It comes back if that is rolled back, unless it was assigned since. */
+interface Former {
+  readonly catalog: Catalog
+  readonly type: Oid
+  readonly value: Value
+  readonly became: Value
+}
+
+/** By their places among the attributes. A row that has any has `types` of its own, which its changed copies share. */
+const formerFields = new WeakMap<readonly Oid[], ReadonlyMap<number, Former>>()
+
+/** `places`: where the record has each attribute. */
 function reshaped(
-  catalog: Catalog,
+  way: Way,
   type: Oid,
   { values, types }: RecordValue,
-  reader: Reader,
-  placeOf: (number: number) => number,
+  places: readonly StoredAttribute[],
 ): RecordValue {
-  const { name, columns, attributes } = composite(catalog, type)
-  const fields = columns.map((column, i) => {
-    const at = placeOf(attributes.indexOf(i) + 1)
-    const field = values[at] ?? null
-    if (field === null || catalog.baseType(types[at]!) === catalog.baseType(column.type)) return field
-    if (reader === undefined) throw alteredMeanwhile(name)
-    return catalog.type(column.type).input(reader.type(types[at]!).output(field, reader), column.typmod, reader)
+  const { to, reader, isBack } = way
+  const now = composite(to, type)
+  const formers = new Map([...(formerFields.get(types) ?? [])].filter(([at]) => at < now.attributes.length))
+  const fields: Value[] = now.columns.map(() => null)
+  now.attributes.forEach((place, i) => {
+    const at = places[i]
+    const [value, own] = typeof at === 'number' ? [values[at] ?? null, types[at]!] : [null, undefined]
+    const column = typeof place === 'number' ? now.columns[place] : undefined
+    const former = formers.get(i)
+    let became: Value = null
+    if (column !== undefined && former?.type === column.type && former.became === value) {
+      became = carried(former.catalog, to, former.type, former.value, reader)
+      formers.delete(i)
+    } else if (value !== null) {
+      const stays = column !== undefined && to.baseType(own!) === to.baseType(column.type)
+      if (column !== undefined) became = stays ? value : retyped(way, now, value, own!, column)
+      if (!stays) formers.set(i, { catalog: to, type: own!, value, became })
+    }
+    if (typeof place === 'number') fields[place] = became
   })
-  return recordOf(columns, fields)
+  return formers.size === 0 || isBack ? recordOf(now.columns, fields) : withFormers(now, fields, formers)
+}
+
+function withFormers(type: CompositeType, fields: readonly Value[], formers: ReadonlyMap<number, Former>): RecordValue {
+  const record = recordApart(type, fields)
+  formerFields.set(record.types, formers)
+  return record
+}
+
+/** Through its text. A caller gets it in the type that it expects only if that holds all of it. */
+function retyped(
+  { from, to, reader, isBack }: Way,
+  of: CompositeType,
+  value: Value,
+  own: Oid,
+  column: CompositeColumn,
+): Value {
+  if (reader === undefined) throw alteredMeanwhile(of.name)
+  const [before, now] = [from.type(own), to.type(column.type)]
+  const text = before.output(value, reader)
+  if (!isBack) return now.input(text, column.typmod, reader)
+  try {
+    const made = now.input(text, column.typmod, reader)
+    if (before.output(before.input(now.output(made, reader), -1, reader), reader) === text) return made
+  } catch (error) {
+    if (!(error instanceof SqlError && /^2[23]/.test(error.code))) throw error
+  }
+  throw alteredMeanwhile(of.name)
 }

@@ -129,8 +129,8 @@ export class Frame implements Retry, Caller {
   }
   set generation(next: Generation) {
     const before = this.#generation
-    this.#generation = next
     if (next.version !== before.version) this.rowVariables?.follow(before.catalog, next.catalog, this.values)
+    this.#generation = next
   }
 
   /** A row that a query has made, as the call's other values are. */

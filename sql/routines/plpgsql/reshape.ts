@@ -22,9 +22,13 @@ export class RowVariables {
     this.#variables = variables
   }
 
+  /** All of them, or none where a field does not fit its attribute's new type. */
   follow(from: Catalog, to: Catalog, values: Value[]): void {
-    for (const { slot, type, shape } of this.#variables) {
-      values[slot] = carried(from, to, type, values[slot] ?? null, this.#session.context)
+    const now = this.#variables.map(({ slot, type }) =>
+      carried(from, to, type, values[slot] ?? null, this.#session.context),
+    )
+    for (const [i, { slot, type, shape }] of this.#variables.entries()) {
+      values[slot] = now[i]!
       const columns = shape === 'row' ? attributesOf(from, type) : undefined
       if (columns !== undefined && !areAlike(columns, attributesOf(to, type) ?? []))
         (this.#earlier ??= []).push({ type, columns })

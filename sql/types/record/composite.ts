@@ -325,6 +325,13 @@ export function attributesOfValue({ types }: RecordValue, type: Oid): readonly S
   return layout?.type === type ? layout.attributes : undefined
 }
 
+/** A value of the type whose `types` no other value has. */
+export function recordApart({ oid: type, columns, attributes }: CompositeType, values: readonly Value[]): RecordValue {
+  const types = typesOf([...columns])
+  layouts.set(types, { type, attributes })
+  return new RecordValue(values, types, headOf(columns).names)
+}
+
 /** A row's fields in the places of these columns, if it was made before or after them. */
 export function fieldsAt(columns: readonly CompositeColumn[], record: RecordValue): readonly Value[] {
   const { types } = headOf(columns)

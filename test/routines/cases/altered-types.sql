@@ -153,3 +153,17 @@ do $$ declare y e; begin
   begin perform shift(); raise exception 'no'; exception when others then insert into t values ('taken back', null, y); end;
 end $$;
 select * from t;
+create table kept (a int, b numeric, d int);
+insert into kept values (1, 2.50, 3);
+do $$ declare x kept; xs kept[]; begin
+  delete from kept returning * into x;
+  xs := array[x];
+  begin alter table kept drop a; x.d := 9; perform 1 / 0; exception when division_by_zero then null; end;
+  begin alter table kept alter b type float8; perform 1 / 0; exception when division_by_zero then null; end;
+  commit;
+  alter table kept drop d;
+  rollback;
+  insert into kept select x.*;
+  insert into kept select * from unnest(xs);
+end $$;
+select * from kept;
