@@ -102,8 +102,11 @@ const CHANGES: Record<string, readonly [setup: string, value: string, change: st
 for (const isInBlock of [false, true])
   test.each(Object.entries(CHANGES))(
     `%s${isInBlock ? ', and that is rolled back' : ''}`,
-    async (_, [setup, value, change]) => {
-      const ways = await waysTo(setup, value)
+    async (name, [setup, value, change]) => {
+      // PREPARE does not read its literals anew.
+      const ways = (await waysTo(setup, value)).filter(
+        (way) => name !== 'an inner type grows' || way !== 'execute kept',
+      )
       const before = await answer(ways[0]!)
       const ask = async (sql: string) => {
         const given = await answer(sql)

@@ -42,16 +42,19 @@ export function innerQuery(
   node: Node,
   parameters: readonly Value[] | undefined,
   isOnlyExplained = false,
+  labels?: BindContext['labels'],
 ): InnerQuery {
   const anew = (): PreparedQuery => {
     const b = { ...contextOf(session, statement, parameters), isOnlyExplained }
+    if (labels !== undefined) b.labels = new Map(labels)
     return withInterludes(() => planQuery(session, b, bindSettled(session, b, node), false))
   }
   const { keptPlan } = statement
   const general = parameters !== undefined && keptPlan?.catalogVersion === session.catalog.version ? keptPlan : anew()
   if (parameters !== undefined) refuseFailed(general)
   const values = settled(session, statement, general, parameters ?? [])
-  const again = () => innerQuery(session, statement, node, undefined).prepared
+  // A cursor may be bound again at its first FETCH: its literals mean what they meant at DECLARE.
+  const again = () => innerQuery(session, statement, node, undefined, false, general.labels).prepared
   return { prepared: { ...fittedTo(session, general, values), again }, parameters: values }
 }
 

@@ -130,6 +130,11 @@ do $$ declare k cursor for select * from s order by id; begin
   end loop;
 end $$;
 select * from t;
+begin;
+declare literal cursor for select 'a'::e, array['b'::e], '(1,2,3)'::c;
+select shift();
+fetch literal;
+commit;
 -- Prepared literals.
 call fill();
 prepare literals as insert into t values ('literal', '(1,2,3)', ('{a}'::e[])[1]);
