@@ -1,5 +1,6 @@
 /** Settings that change what a statement means or prints; PostgreSQL 15 gave these answers. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { SessionSettings } from '../../sql/session/settings/settings.ts'
 import { type Embedded, openEmbedded } from './embedded.ts'
 
 let db: Embedded
@@ -52,4 +53,15 @@ test('quote_all_identifiers: of this session, and for whoever prints a name', as
 test('only lists take several values', async () => {
   expect(await db.ask('set work_mem = 1, 2')).toContain('SET work_mem takes only one argument')
   expect(await last('set datestyle = sql, dmy; show datestyle')).toBe('SQL, DMY')
+})
+
+test("an earlier release's names for sets of abbreviations keep nobody out", () => {
+  const name = 'timezone_abbreviations'
+  const settings = new SessionSettings([[name, 'Asia']])
+  expect(settings.get(name)).toBe('Default')
+  settings.reload([[name, 'india']], () => true)
+  expect(settings.get(name)).toBe('India')
+  settings.enter(new Map([[name, 'Europe']]))
+  expect(settings.get(name)).toBe('Default')
+  expect(() => settings.set(name, 'Europe', false, true)).toThrow('invalid value')
 })

@@ -14,7 +14,7 @@ import { checkCustom, REPORTED, type SettingDefinition, settingDefinition, unrec
 import { DISABLED_RULES } from './planner.ts'
 import { QUICK, type QuickSettings } from './quick.ts'
 import { TRIGRAM_FIELDS } from './trigram.ts'
-import { canonical, shown } from './values.ts'
+import { asStored, canonical, shown } from './values.ts'
 import { VECTOR_FIELDS } from './vector.ts'
 
 /** Settings that literals are read under: with the same values a bound literal means the same. */
@@ -173,7 +173,7 @@ export class SessionSettings {
         this.#base.set(name.toLowerCase(), { value, place })
         continue
       }
-      this.#base.set(definition.name, { value: canonical(definition, value, this.live), place })
+      this.#base.set(definition.name, { value: this.#ofLayer(definition, value), place })
       this.#applied(definition.name)
     }
     for (const name of Object.keys(QUICK)) QUICK[name]!(this.quick, this.get(name))
@@ -199,9 +199,13 @@ export class SessionSettings {
       }
       const before = this.get(name)
       if (layer === undefined) this.#base.delete(name)
-      else this.#base.set(name, { value: canonical(definition, layer[1], this.live), place: layer[2] ?? FROM_FILE })
+      else this.#base.set(name, { value: this.#ofLayer(definition, layer[1]), place: layer[2] ?? FROM_FILE })
       this.#changed(definition, before)
     }
+  }
+
+  #ofLayer(definition: SettingDefinition, value: string): string {
+    return canonical(definition, asStored(definition.name, value), this.live)
   }
 
   #reloadCustom(name: string, layer: Layer | undefined): void {
@@ -401,7 +405,8 @@ export class SessionSettings {
     if (resumed !== undefined) return resumed
     const isWhole = (overridden?.size ?? 0) === 0
     const mark = this.mark()
-    for (const [name, value] of own) if (overridden?.has(name) !== true) this.set(name, value, true, true)
+    for (const [name, value] of own)
+      if (overridden?.has(name) !== true) this.set(name, asStored(name, value), true, true)
     const entered = this.#undo.slice(mark)
     let serial = this.#serial
     const leave: Leave = (failed, pauses = false) => {

@@ -2,6 +2,7 @@
 
 import { initialConfigurations } from '../../catalog/types/text-search.ts'
 import {
+  abbreviationSetNamed,
   parseDateStyle,
   parseIntervalStyle,
   parseTimeZone,
@@ -44,6 +45,10 @@ const invalid = (
   value: string,
   extra: { hint?: string; detail?: string } = {},
 ): SqlError => sqlError('22023', `invalid value for parameter "${definition.name}": "${value}"`, extra)
+
+/** Earlier releases stored any name of a set of abbreviations, and went by Default. Such a name must not keep anybody out. */
+export const asStored = (name: string, value: string): string =>
+  name === 'timezone_abbreviations' ? (abbreviationSetNamed(value) ?? 'Default') : value
 
 /** The canonical text of a value (numbers in the parameter's own unit); throws 22023. */
 export function canonical(definition: SettingDefinition, value: string, current: Settings): string {

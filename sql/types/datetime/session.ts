@@ -16,9 +16,13 @@ type DateSettings = Pick<Settings, 'dateStyle' | 'dateOrder'>
 const invalid = (parameter: string, text: string, detail?: string): SqlError =>
   sqlError('22023', `invalid value for parameter "${parameter}": "${text}"`, { detail })
 
+export const abbreviationSetNamed = (text: string): string | undefined =>
+  [...ABBREVIATION_SETS.keys()].find((name) => name.toLowerCase() === text.toLowerCase())
+
 export function parseZoneAbbreviations(text: string): string {
-  if (!ABBREVIATION_SETS.has(text)) throw invalid('timezone_abbreviations', text)
-  return text
+  const name = abbreviationSetNamed(text)
+  if (name === undefined) throw invalid('timezone_abbreviations', text)
+  return name
 }
 
 const STYLES: readonly [RegExp, Settings['dateStyle']][] = [
