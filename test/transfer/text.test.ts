@@ -235,6 +235,12 @@ test.each([
   ['name, first\tcity, state\nDoe, J\tAustin, TX\n', 'name_first text, city_state text'],
   ['name,tags (a;b)\nann,x;y\nbob,y;z\n', 'name text, tags_a_b text'],
   ['a,\tb\nx,\ty\n', 'a text, b text'],
+  ['a\t,b\t,c\nx\t,y\t,z\n', 'a text, b text, c text'],
+  ['a,b\t\nx,y\t\n', 'a text, b text'],
+  ['"a","b\tc","d"\n"w","x\ty","z"\n', 'a text, b_c text, d text'],
+  ['name, first;city, state\nDoe, J;Austin, TX\n', 'name_first text, city_state text'],
+  ['id, title, a|b\n1, x, y|z\n', 'id integer, title text, a_b text'],
+  ['1, Up, Kids|Drama\n2, Heat, Action|Crime\n', 'column_1 integer, column_2 text, column_3 text'],
 ])('a header with two marks: %j', async (text, types) => {
   expect((await load(text)).types).toBe(types)
 })

@@ -223,18 +223,31 @@ function splitsCellsOf(cut: Cut, { separator, even, share }: Cut): boolean {
   const hasHeaderAbove = even.findIndex(({ line }) => line === cut.even[0]!.line) > 0 && looksLikeHeader(even[0]!)
   if (share > cut.share && hasHeaderAbove) return true
   if (share < cut.share) return false
-  if (even[0]!.line <= cut.even[0]!.line && isProseOf(cut.separator, even[0]!, separator)) return true
+  if (even[0]!.line <= cut.even[0]!.line && isProseOf(cut, even[0]!, separator)) return true
   if (cut.separator !== ',' || separator === '|') return false
   return even.every(({ fields }) => fields.every((field) => !field.includes(',') || DECIMAL_COMMA.test(field)))
 }
 
 /** Whether the marks in a first line are part of its names, as in `Day;Amount (EUR, net)`. Nobody types a tab into a name. */
-function isProseOf(mark: string, top: TextRecord, separator: string): boolean {
-  if (top.fields.some((field) => field.trimEnd().endsWith(mark))) return false
+function isProseOf({ separator: mark, even }: Cut, top: TextRecord, separator: string): boolean {
+  const names = top.fields.map((field) => field.trim()).filter((name) => name !== '')
+  // Padding beside the marks, or the other separator inside quotes.
+  const isTorn = (name: string): boolean => name.startsWith(mark) || name.endsWith(mark) || name.includes(`${mark}"`)
+  if (names.length < 2 || names.some(isTorn) || even[0]!.fields.some((cell) => WHOLE_NUMBER.test(cell))) return false
   if (separator === '\t') return true
   const isSpaced = top.fields.every((field) => !field.replaceAll(', ', '').includes(','))
-  return mark === ',' && isSpaced && looksLikeHeader(top) && top.fields.every((field) => !field.startsWith(' '))
+  if (mark !== ',' || !isSpaced || hasSpacedNumbers(even.slice(1))) return false
+  return looksLikeHeader(top) && top.fields.every((field) => !field.startsWith(' '))
 }
+
+const WHOLE_NUMBER = /^\s*\d+\s*$/
+
+/** As in `1, Heat, Action|Crime`: such commas are neither prose nor decimal. */
+const hasSpacedNumbers = (rows: readonly TextRecord[]): boolean =>
+  rows.every(
+    ({ fields }) =>
+      fields.slice(1).every((cell) => cell.startsWith(' ')) && fields.some((cell) => WHOLE_NUMBER.test(cell)),
+  )
 
 function mostCommon(numbers: readonly number[]): number {
   const counts = new Map<number, number>()
