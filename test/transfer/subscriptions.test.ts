@@ -441,8 +441,11 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
       'insert into aged values (1); insert into young values (2); alter publication aged add table young',
     )
     await untilAnswer(here, 'table aged', [[1]])
+    for (const server of [publisher, here])
+      await ask(server, 'alter table aged rename to aged_1; create table aged (n int)')
+    await ask(publisher, 'insert into aged values (3); alter publication aged add table aged')
     await ask(here, 'alter subscription feed refresh publication')
-    await untilAnswer(here, 'table aged union all table young', [[1], [2]])
+    await untilAnswer(here, 'table aged_1 union all table young union all table aged', [[1], [2], [3]])
   })
 
   test('fires triggers for an update that changes nothing', async () => {

@@ -252,7 +252,12 @@ async function refreshed(
   for (const [schema, table, oid] of published) {
     const known = findFollowed(followed, { schema, name: table, oid })
     const target = known && targets[followed.indexOf(known)]
-    const isReplaced = known !== undefined && targets.length > 0 && (target?.schema !== schema || target.name !== table)
+    // Without targets, only the publisher's oid tells a table from an earlier one of its name.
+    const isSame =
+      targets.length > 0
+        ? target?.schema === schema && target.name === table
+        : followed.some(([, , each]) => each === oid)
+    const isReplaced = known !== undefined && !isSame
     const full = quoteQualified(schema, table)
     if (isReplaced && copies && (await run(ddl, `SELECT FROM ${full} LIMIT 1`)).length > 0)
       throw sqlError('55000', `table ${full} has been made anew, and has rows that its copy may bring again`, {
