@@ -65,3 +65,11 @@ test("an earlier release's names for sets of abbreviations keep nobody out", () 
   expect(settings.get(name)).toBe('Default')
   expect(() => settings.set(name, 'Europe', false, true)).toThrow('invalid value')
 })
+
+test('timezone_abbreviations: what the planner has computed is not for a session with another set', async () => {
+  const ist = "select timezone('IST', make_timestamp(2020, 1, 1, 0, 0, 0))"
+  for (let i = 0; i < 2; i++) expect(await last(ist, 'other')).toBe('2019-12-31 22:00:00+00')
+  await db.ask("reset datestyle; set timezone_abbreviations = 'India'")
+  expect(await last(ist)).toBe('2019-12-31 18:30:00+00')
+  await db.ask('reset timezone_abbreviations')
+})

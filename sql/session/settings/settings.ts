@@ -45,8 +45,9 @@ const OF_PLANS: ReadonlySet<string> = new Set([
   DISABLED_RULES,
   'standard_conforming_strings',
   'backslash_quote',
-  // quote_ident of a constant is computed while planning.
+  // quote_ident and AT TIME ZONE of constants are computed while planning.
   'quote_all_identifiers',
+  'timezone_abbreviations',
   'session_replication_role',
   'alopex.replica_checks_keys',
   'alopex.replica_replays',
