@@ -415,21 +415,36 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await alter('refresh publication')).toBe('55000')
   })
 
-  test('leaves out a table that takes the name of a renamed one, and copies one that is made anew', async () => {
+  test('follows a table that takes the name of a renamed one, and copies it at a refresh', async () => {
     const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
     await both('create table swapped (n int); create table successor (n int)')
     await subscribe('swapped')
-    await ask(publisher, 'insert into swapped values (1); alter publication swapped add table successor')
+    await ask(publisher, 'insert into successor values (0); alter publication swapped add table successor')
+    await ask(publisher, 'insert into swapped values (1)')
     await untilAnswer(here, 'table swapped', [[1]])
     await both('alter table swapped rename to retired; alter table successor rename to swapped')
     await ask(publisher, 'insert into swapped values (2); insert into retired values (3)')
     await untilAnswer(here, 'select max(n) from retired', [[3]])
-    expect(await ask(here, 'table swapped')).toEqual([])
-    await ask(here, 'drop table retired; create table retired as select 0 n')
+    expect(await ask(here, 'table swapped')).toEqual([[2]])
     await expect(ask(here, 'alter subscription feed refresh publication')).rejects.toThrow('has been made anew')
-    await ask(here, 'truncate retired')
+    await ask(here, 'truncate swapped')
     await ask(here, 'alter subscription feed refresh publication')
-    await untilAnswer(here, 'select n from retired union all table swapped order by n', [[1], [2], [3]])
+    await untilAnswer(here, 'select n from retired union all table swapped order by n', [[0], [1], [2], [3]])
+  })
+
+  test('leaves such a table to the subscription that has it', async () => {
+    const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
+    await both('create table rotated (n int); create table heir (n int)')
+    await subscribe('rotated')
+    await ask(publisher, 'alter publication rotated add table heir; create publication heir for table heir')
+    await ask(publisher, 'insert into rotated values (1)')
+    await untilAnswer(here, 'table rotated', [[1]])
+    await ask(here, `${create.replace('feed', 'second')} heir with (copy_data = false)`)
+    onTestFinished(async () => void (await ask(here, 'drop subscription second')))
+    await both('alter table rotated rename to rotated_1; alter table heir rename to rotated')
+    await ask(publisher, 'insert into rotated values (2); insert into rotated_1 values (3)')
+    await untilAnswer(here, 'select max(n) from rotated_1', [[3]])
+    await untilAnswer(here, 'table rotated', [[2]])
   })
 
   test('refreshes a subscription of an earlier release', async () => {

@@ -13,7 +13,6 @@ import pg from 'pg'
 import {
   type FollowedTable,
   findFollowed,
-  renamedAsHere,
   SUBSCRIPTIONS,
   UNCOPIED,
 } from '../../../sql/catalog/descriptors/subscription-schema.ts'
@@ -59,8 +58,6 @@ interface Subscription {
   readonly slot: string
   readonly tables: readonly FollowedTable[]
   readonly position: string | null
-  /** An array's text. */
-  readonly targets?: string | null
 }
 
 export class Subscriptions {
@@ -152,8 +149,8 @@ class Subscriber {
   #name = ''
   /** Transactions up to there have failed together. */
   #singlyUpTo: Position = 0n
-  /** The tables' names here, once a table has been taken for followed by its name alone. */
-  #reliedOn: string | undefined
+  /** The revisions of the other subscriptions to this publisher, once it has mattered which tables they follow. */
+  #reliedOn: readonly string[] | undefined
 
   constructor(openHere: () => Promise<pg.Client>, revision: string, log: Log) {
     this.#openHere = openHere
@@ -196,7 +193,7 @@ class Subscriber {
   /** Until the subscription is altered or dropped, or several transactions fail together. */
   async #follow(): Promise<void> {
     const here = this.#kept(await this.#openHere())
-    const text = `SELECT * FROM ${SUBSCRIPTIONS} WHERE revision = $1`
+    const text = `SELECT name, connection, publications, slot, tables, position::text FROM ${SUBSCRIPTIONS} WHERE revision = $1`
     const [subscription] = (await here.query<Subscription>(text, [this.#revision])).rows
     if (subscription === undefined) return
     const { name, connection, publications, slot } = subscription
@@ -204,16 +201,13 @@ class Subscriber {
     const own = new Map((await readTables(here, ['r', 'p'])).map((table) => [nameOf(table), table]))
     // One that is renamed there is waited for here by its new name.
     const tableOf = (there: Relation): Table => fitted(there, own.get(nameOf(there)))
-    const { rows: targets } = await here.query<{ oid: number }>('SELECT unnest($1::regclass[])::oid AS oid', [
-      subscription.targets,
-    ])
-    const byOid = new Map([...own.values()].map((table) => [table.oid, table]))
-    const named = renamedAsHere(
-      subscription.tables,
-      targets.map(({ oid }) => byOid.get(oid)),
+    const { rows: others } = await here.query<Pick<Subscription, 'tables'> & { revision: string }>(
+      `SELECT tables, revision FROM ${SUBSCRIPTIONS} WHERE connection = $1 AND revision <> $2 AND tables::text <> 'null'`,
+      [connection, this.#revision],
     )
+    const ofOthers = new Set(others.flatMap((other) => other.tables.map(([, , oid]) => oid)))
     this.#reliedOn = undefined
-    const copied = await this.#copy(here, { ...subscription, tables: named }, tableOf)
+    const copied = await this.#copy(here, subscription, tableOf)
     if (copied === undefined) return
     const { position, tables } = copied
     await here.query('SET alopex.replica_applies_rows = on')
@@ -228,7 +222,11 @@ class Subscriber {
         this.#tellUnfollowed(nameOf(there))
         return undefined
       }
-      if (followed[2] !== there.oid) this.#reliedOn = subscription.targets ?? undefined
+      // It has only taken the name of one that was followed, and may be another subscription's.
+      if (followed[2] !== there.oid) {
+        this.#reliedOn = others.map(({ revision }) => revision)
+        if (ofOthers.has(there.oid)) return undefined
+      }
       // A key of which no column is sent may be newer than that list.
       const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
       return { ...tableOf(there), isHalfKeyed, since: readPosition(followed[3] ?? '0/0') }
@@ -311,10 +309,14 @@ class Subscriber {
 
   /** False, and nothing is committed: the subscription is not as it was. */
   async #commit(here: pg.Client, from: Position | undefined, to: Position): Promise<boolean> {
-    const isNamedAsBefore = this.#reliedOn === undefined ? 'true' : `targets::text = ${literal(this.#reliedOn)}`
+    const areOthersKnown =
+      this.#reliedOn === undefined
+        ? 'true'
+        : `NOT EXISTS (SELECT FROM ${SUBSCRIPTIONS} other WHERE other.connection = own.connection AND other.tables::text <> 'null'
+            AND other.revision NOT IN (${[this.#revision, ...this.#reliedOn].map(literal).join(', ')}))`
     const { rowCount } = await here.query(
-      `UPDATE ${SUBSCRIPTIONS} SET position = $3, applied_at = now(), last_error = NULL
-        WHERE revision = $1 AND position IS NOT DISTINCT FROM $2 AND ${isNamedAsBefore}`,
+      `UPDATE ${SUBSCRIPTIONS} own SET position = $3, applied_at = now(), last_error = NULL
+        WHERE revision = $1 AND position IS NOT DISTINCT FROM $2 AND ${areOthersKnown}`,
       [this.#revision, from === undefined ? null : positionText(from), positionText(to)],
     )
     await here.query(rowCount === 1 ? 'COMMIT' : 'ROLLBACK')

@@ -8,13 +8,6 @@ export const UNCOPIED = 'uncopied'
 /** `since`, of one that a refresh has added: UNCOPIED, then the position in the publisher's log from which its changes count. */
 export type FollowedTable = readonly [schema: string, name: string, publishersOid: number, since?: string]
 
-/** A table that is renamed here takes its place in the subscription along. One that is dropped leaves it to the next of its name. */
-export const renamedAsHere = (
-  tables: readonly FollowedTable[],
-  targets: readonly ({ readonly schema: string; readonly name: string } | undefined)[],
-): readonly FollowedTable[] =>
-  tables.map(([schema, name, ...rest], i) => [targets[i]?.schema ?? schema, targets[i]?.name ?? name, ...rest])
-
 /** One that is renamed at the publisher is known by its oid: left out, its changes would be lost. */
 export const findFollowed = (
   tables: readonly FollowedTable[],
@@ -23,8 +16,8 @@ export const findFollowed = (
   tables.find(([schema, name]) => schema === there.schema && name === there.name) ??
   tables.find(([, , oid]) => oid === there.oid)
 
-/** The tables here, in the order of `tables`. Their names follow a rename and outlast a dump. Earlier releases had no such column. */
-export const TARGETS = 'targets regclass[]'
+/** The tables here, in the order of `tables`. By them a refresh tells one that was made anew. NULL after a dump; earlier releases had no such column. */
+export const TARGETS = 'targets oid[]'
 
 /** `tables`: a FollowedTable for each; JSON's null until it has asked. `position`: up to where the publisher's log is applied; NULL until the rows are copied. */
 export const SUBSCRIPTION_DEFINITIONS = `CREATE SCHEMA ${SUBSCRIPTION_SCHEMA};

@@ -7,7 +7,6 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import {
   type FollowedTable,
   findFollowed,
-  renamedAsHere,
   SUBSCRIPTION_DEFINITIONS,
   SUBSCRIPTION_SCHEMA,
   SUBSCRIPTION_TABLE,
@@ -90,8 +89,10 @@ async function restore(ddl: Ddl, node: CreateSubscriptionStmt, slot: string | nu
       ddl,
       `INSERT INTO ${SUBSCRIPTIONS} VALUES (${texts.join(', ')}, ${slot === null ? 'NULL' : quoteLiteral(slot)}, 'null')`,
     )
-  } else if (found.connection === connection) await update(ddl, name, 'enabled = false')
-  else throw sqlError('42710', `subscription "${name}" already exists`)
+  } else if (found.connection === connection) {
+    await addTargets(ddl)
+    await update(ddl, name, 'enabled = false, targets = NULL')
+  } else throw sqlError('42710', `subscription "${name}" already exists`)
   return 'CREATE SUBSCRIPTION'
 }
 
@@ -121,7 +122,7 @@ async function addTargets(ddl: Ddl): Promise<void> {
 }
 
 const targetsOf = (tables: readonly FollowedTable[]): string =>
-  `ARRAY[${tables.map(([schema, name]) => quoteLiteral(quoteQualified(schema, name))).join(', ')}]::regclass[]`
+  `ARRAY[${tables.map(([schema, name]) => quoteLiteral(quoteQualified(schema, name))).join(', ')}]::regclass[]::oid[]`
 
 interface Options {
   isEnabled?: boolean
@@ -241,23 +242,16 @@ async function refreshed(
   const own = `FROM ${SUBSCRIPTIONS} WHERE name = ${quoteLiteral(name)}`
   const [[noted, oids]] = (await run(
     ddl,
-    `SELECT tables::text, coalesce(to_json(targets::oid[]::int8[]), '[]')::text ${own} FOR UPDATE`,
+    `SELECT tables::text, coalesce(to_json(targets::int8[]), '[]')::text ${own} FOR UPDATE`,
   )) as [[string, string]]
-  const targets = (JSON.parse(oids) as Oid[]).map((oid) => {
-    const table = ddl.editor.relation(oid)
-    return table && { schema: ddl.editor.namespace(table.namespace)!.name, name: table.name }
-  })
-  const followed = renamedAsHere(JSON.parse(noted) as FollowedTable[], targets)
+  const [followed, targets] = [JSON.parse(noted) as FollowedTable[], JSON.parse(oids) as Oid[]]
   const tables: FollowedTable[] = []
   for (const [schema, table, oid] of published) {
-    const known = findFollowed(followed, { schema, name: table, oid })
-    const target = known && targets[followed.indexOf(known)]
+    const here = ddl.editor.relationByName(ddl.editor.namespaceByName(schema)!.oid, table)?.oid
     // Without targets, only the publisher's oid tells a table from an earlier one of its name.
-    const isSame =
-      targets.length > 0
-        ? target?.schema === schema && target.name === table
-        : followed.some(([, , each]) => each === oid)
-    const isReplaced = known !== undefined && !isSame
+    const same = followed.find(([, , each], i) => (targets.length > 0 ? targets[i] === here : each === oid))
+    const known = same ?? findFollowed(followed, { schema, name: table, oid })
+    const isReplaced = known !== same
     const full = quoteQualified(schema, table)
     if (isReplaced && copies && (await run(ddl, `SELECT FROM ${full} LIMIT 1`)).length > 0)
       throw sqlError('55000', `table ${full} has been made anew, and has rows that its copy may bring again`, {
