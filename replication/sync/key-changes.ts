@@ -6,7 +6,7 @@
  */
 import { type Author, type Copy, DEFAULT_RANK, Draft, type Note, type Rules } from './copy.ts'
 import { DROPPED, type History, nameOf, REKEYED, ROW, type Write } from './history.ts'
-import { isThere, valuesOf, winnerOf } from './values.ts'
+import { isDecimal, isThere, minus, scaleOf, times, type Values, valuesOf, winnerOf } from './values.ts'
 
 export type Direction = 'from' | 'to'
 
@@ -51,6 +51,28 @@ export function baggageOf(
       return { column, value, rank: most('rank'), at: most('at') }
     })
   return counted.length + unseen.length === 0 ? undefined : { counted, unseen }
+}
+
+/** `notes`: of the row before it left. What was found in a counter, or converted, is nobody's count; what was counted meanwhile stays one. */
+export function afterDdl(baggage: Baggage | undefined, notes: readonly Note[], rules: Rules): Baggage | undefined {
+  const counted = new Map(baggage?.counted)
+  let row: Values | undefined
+  for (const { operation, columns, values, alteration } of notes) {
+    row = values ?? row
+    if (operation === 'found')
+      for (const [column, value] of values ?? [])
+        if (rules.get(column) === 'counter' && (!counted.has(column) || columns?.includes(column) === true))
+          counted.set(column, value)
+    if (alteration?.kind !== 'converted' || !counted.has(alteration.column)) continue
+    const { column, value, factor, scale } = alteration
+    const [recorded, before] = [counted.get(column), row?.get(column)]
+    const isCounted = isDecimal(recorded) && isDecimal(before) && isDecimal(value)
+    counted.set(
+      column,
+      isCounted ? minus(value, times(minus(before, recorded), factor, scale ?? scaleOf(value))) : value,
+    )
+  }
+  return counted.size === 0 ? baggage : { counted: [...counted], unseen: baggage?.unseen ?? [] }
 }
 
 /** Of a row that was just recorded under its new key. Where the table has such a column by now, its NULL gives way; another value conflicts. */

@@ -3,9 +3,10 @@
  * The outbox leads there, also over several changes. That copy may soon be another row's, as in a swap: so whoever records a row that
  * has left first writes its baggage into the entry of its arrival.
  */
-import type { Note } from '../../replication/sync/copy.ts'
-import { type Baggage, baggageOf } from '../../replication/sync/key-changes.ts'
-import { copyOf, idOf, type RowName, readCopies, readNotes, type StoredCopy, type StoredNote } from './books.ts'
+import type { Copy, Note } from '../../replication/sync/copy.ts'
+import { afterDdl, type Baggage, baggageOf } from '../../replication/sync/key-changes.ts'
+import { isThere } from '../../replication/sync/values.ts'
+import { copyOf, idOf, noteOf, type RowName, readCopies, readNotes, type StoredCopy, type StoredNote } from './books.ts'
 import type { Step } from './ledger.ts'
 import type { Table } from './table.ts'
 
@@ -16,12 +17,21 @@ export interface Departure {
   readonly baggage: Baggage
 }
 
+/** Of a row under a key that it has left since. It came with an `arrival`, or was there before these entries. */
+interface Stay {
+  readonly copy?: Copy | undefined
+  readonly arrival?: StoredNote
+  readonly changes: StoredNote[]
+  readonly departure: StoredNote
+}
+
 /** For rows that are loaded together, before any of them is saved. */
 export class Moves {
   readonly #step: Step
   readonly #copies: Map<string, readonly StoredCopy[]>
   readonly #notes: Map<string, readonly StoredNote[]>
   readonly #known: Set<string>
+  readonly #stays = new Map<string, readonly Stay[]>()
   /** By the entry of the arrival. */
   readonly #brought = new Map<number, Baggage | undefined>()
 
@@ -43,10 +53,11 @@ export class Moves {
     return arrival && (await this.#broughtBy(table, arrival))
   }
 
-  async departures(table: Table, key: string, notes: readonly StoredNote[]): Promise<readonly Departure[]> {
+  async departures(table: Table, key: string): Promise<readonly Departure[]> {
     const departures: Departure[] = []
-    for (const { operation, columns, id } of notes) {
-      const baggage = operation === 'delete' && columns !== null ? await this.#heldBefore(table, key, id) : undefined
+    for (const stay of this.#staysAt({ table: table.name, key })) {
+      const { columns, id } = stay.departure
+      const baggage = columns === null ? undefined : await this.#heldAfter(table, stay)
       if (baggage !== undefined) departures.push({ key: columns![0]!, id, baggage })
     }
     return departures
@@ -55,21 +66,26 @@ export class Moves {
   async #broughtBy(table: Table, { id, columns, found }: StoredNote): Promise<Baggage | undefined> {
     if (columns === null) return undefined
     if (found !== null) return found as unknown as Baggage
-    if (!this.#brought.has(id)) this.#brought.set(id, await this.#heldBefore(table, columns[0]!, id))
+    if (this.#brought.has(id)) return this.#brought.get(id)
+    const former = { table: table.name, key: columns[0]! }
+    // Always awaited: a long chain would fill the stack.
+    await this.#read(former)
+    // Without one it is recorded, and has left nothing.
+    const stay = this.#staysAt(former).findLast(({ departure }) => departure.id < id)
+    this.#brought.set(id, stay && (await this.#heldAfter(table, stay)))
     return this.#brought.get(id)
   }
 
-  async #heldBefore(table: Table, key: string, id: number): Promise<Baggage | undefined> {
-    const name = { table: table.name, key }
-    // Always awaited: a long chain would fill the stack.
-    await this.#read(name)
-    const notes = this.#notes.get(idOf(name))?.filter((note) => note.id <= id) ?? []
-    // It is recorded, and has left nothing.
-    if (!notes.some(({ operation }) => operation === 'delete')) return undefined
-    const arrival = notes.findLast(({ operation }) => operation === 'insert')
-    if (arrival !== undefined) return await this.#broughtBy(table, arrival)
-    const stored = this.#copies.get(idOf(name))?.[0]
-    return stored && baggageOf(copyOf(stored), table.rules, table.except)
+  async #heldAfter(table: Table, { copy, arrival, changes }: Stay): Promise<Baggage | undefined> {
+    const { rules, except } = table
+    const baggage = arrival ? await this.#broughtBy(table, arrival) : copy && baggageOf(copy, rules, except)
+    return afterDdl(baggage, changes.map(noteOf), rules)
+  }
+
+  #staysAt(name: RowName): readonly Stay[] {
+    const id = idOf(name)
+    if (!this.#stays.has(id)) this.#stays.set(id, staysIn(this.#notes.get(id) ?? [], this.#copies.get(id)?.[0]))
+    return this.#stays.get(id)!
   }
 
   async #read(name: RowName): Promise<void> {
@@ -79,6 +95,22 @@ export class Moves {
     if (!this.#notes.has(idOf(name))) return
     for (const [id, copies] of await readCopies(this.#step, [name])) this.#copies.set(id, copies)
   }
+}
+
+/** Under a deferrable key a row may come before the one that is there has left. Then the earlier one is taken to leave first. */
+function staysIn(notes: readonly StoredNote[], stored: StoredCopy | undefined): readonly Stay[] {
+  if (!notes.some(({ operation, columns }) => operation === 'delete' && columns !== null)) return []
+  const recorded = stored && copyOf(stored)
+  const copy = recorded !== undefined && isThere(recorded.shown) ? recorded : undefined
+  const first = notes.find(({ operation }) => operation !== 'check')!
+  const wasThere = first.operation !== 'insert' || copy !== undefined
+  const present: Omit<Stay, 'departure'>[] = wasThere ? [{ copy, changes: [] }] : []
+  const stays: Stay[] = []
+  for (const note of notes)
+    if (note.operation === 'insert') present.push({ arrival: note, changes: [] })
+    else if (note.operation !== 'delete' && note.operation !== 'expire') present.at(-1)?.changes.push(note)
+    else stays.push({ changes: [], ...present.shift(), departure: note })
+  return stays
 }
 
 export async function sendAhead({ sql }: Step, table: string, { key, id, baggage }: Departure): Promise<void> {

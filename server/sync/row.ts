@@ -146,7 +146,7 @@ export class SyncedRow {
     }
     const baggage = await moves.brought(table, notes)
     this.#notes = withCarried(notes.map(noteOf), baggage)
-    this.#departures = await moves.departures(table, this.key, notes)
+    this.#departures = await moves.departures(table, this.key)
     this.#isRead = true
     this.current = current
     const recorded = record(this.#copy, syncedOf(this.#notes, table), current, table.rules, this.#author)

@@ -62,6 +62,30 @@ test.each(['together', 'one by one'])('a counter counts once where keys are swap
   expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('1,202 2,12')
 })
 
+test('rows that take deferrable keys from each other bring what is their own', async () => {
+  const table = (more: string) =>
+    `CREATE TABLE t (id int PRIMARY KEY DEFERRABLE, n int${more}) WITH (alopex.sync = on, alopex.sync_counters = n)`
+  const [a, b] = await pair(table(', w text'), table(''))
+  await a.sql("INSERT INTO t VALUES (1, 10, 'one'), (2, 200, 'two'), (3, 3000, 'three')")
+  await a.wait()
+  for (const node of [a, b]) await node.sql('UPDATE t SET id = id + 1')
+  await b.sql('ALTER TABLE t ADD w text')
+  await inSync(b)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('2,10,one 3,200,two 4,3000,three')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test.each(['found', 'recorded'])('a counter that was %s and converted counts once under a new key', async (how) => {
+  const [a, b] = await pair(`CREATE TABLE t (id int PRIMARY KEY, n int); INSERT INTO t VALUES (1, 10), (2, 10), (3, 10);
+    ALTER TABLE t SET (alopex.sync = on, alopex.sync_counters = n)`)
+  if (how === 'recorded') await inSync(a)
+  for (const node of [a, b])
+    await node.sql(`UPDATE t SET n = n + 1 WHERE id = 2; UPDATE t SET id = 4 WHERE id = 3;
+      ALTER TABLE t ALTER n TYPE bigint USING n * 100; UPDATE t SET id = id + 10`)
+  await inSync(a)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('11,1000 12,1200 14,1000')
+})
+
 test('a changed key erases no column that the peer lacks', async () => {
   const table = (more: string) => `CREATE TABLE t (id int PRIMARY KEY${more}) WITH (alopex.sync = on)`
   const [a, b] = await pair(table(', w text'), table(''))
