@@ -238,9 +238,12 @@ export class Client {
       demand(choice === 'kept' || choice === 'lost', "the choice is 'kept' or 'lost'")
       const values = [checkedText("conflict's id", conflictId), choice]
       const text = 'UPDATE alopex_sync.conflicts SET decision = $2 WHERE id = $1'
-      // What was written before it must not seem to come after it.
+      const listed = await ledger.step(({ sql }) =>
+        sql.query('SELECT FROM alopex_sync.conflicts WHERE id = $1', [values[0]]),
+      )
+      // What was written before it must not seem to come after it. That may end the conflict already.
       await recordLocal(ledger)
-      if ((await ledger.step(({ sql }) => sql.execute(text, values))) === 0)
+      if ((await ledger.step(({ sql }) => sql.execute(text, values))) === 0 && listed.length === 0)
         throw new SyncError('not_found', 'conflict not found')
       await recordLocal(ledger)
     })

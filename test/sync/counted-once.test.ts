@@ -46,6 +46,17 @@ test('a decision replaces no write that came after it', async () => {
   expect((await agreed([a, b], 'SELECT lost, decision FROM alopex_conflicts ORDER BY key')).join(' ')).toBe('2, ,')
 })
 
+test('a conflict that a write has just ended can still be decided', async () => {
+  const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, v int) WITH (alopex.sync = on)')
+  await a.sql('INSERT INTO t VALUES (1, 2)')
+  await b.sql('INSERT INTO t VALUES (1, 3)')
+  await inSync(a)
+  const { id, lost } = (await ok(a.conflicts()))[0]!
+  await a.sql('UPDATE t SET v = $1', [lost])
+  await ok(a.decide(id, 'kept'))
+  expect((await a.decide(id, 'kept')).error().code).toBe('not_found')
+})
+
 test.each(['together', 'one by one'])('a counter counts once where keys are swapped, and recorded %s', async (how) => {
   const [a, b] = await pair(
     'CREATE TABLE t (id int PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = n)',
