@@ -302,16 +302,18 @@ function convertCounter(draft: Draft, column: string, value: string, factor: str
     draft.add({ column, kind: 'reset', value: minus(each.value!, scaled), at, rank: 0, of })
   }
   if (!areEqual('counter', winnerOf(draft.shown, column)?.value, start)) draft.restate(column, column, start)
-  if (isRounded) takeOverStart(draft, column)
+  if (isRounded) outdateOtherStarts(draft, column)
 }
 
-/** An earlier release rounds no count, and says the start again with the whole difference. That goes once its origin is overwritten. */
-function takeOverStart(draft: Draft, column: string): void {
+/**
+ * An earlier release rounds no count, and says the start again with the whole difference. That must lose to the start here, which stays
+ * a restatement all the same: a new write would outlive a peer's that has replaced the start.
+ */
+function outdateOtherStarts(draft: Draft, column: string): void {
   const winner = winnerOf(draft.shown, column)
   if (winner === undefined) return
-  const { value, at, rank } = winner
-  draft.remove(writesOf(draft.shown, column, 'value').filter((write) => write.value === value))
-  draft.add({ column, kind: 'value', value, at, rank })
+  draft.remove([winner])
+  draft.add({ ...winner, at: winner.at + 1, restates: originOf(winner) })
 }
 
 function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: Rules): void {

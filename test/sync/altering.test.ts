@@ -142,6 +142,19 @@ test('a counter is rounded once beside an earlier release, which notes no scale'
   await b.sql("UPDATE alopex_sync.outbox SET columns = columns[:4] WHERE columns[1] = 'converted'")
   await inSync(a)
   expect(await rowsOf([a, b])).toBe('(1,1.3)')
+})
+
+test('to round a counter is no write against a peer that has replaced its row', async () => {
+  const table = (policy: string) =>
+    `CREATE TABLE t (id int PRIMARY KEY, n numeric(9,2)); INSERT INTO t VALUES (1, 1.25);
+     ALTER TABLE t SET (alopex.sync = ${policy}, alopex.sync_counters = n)`
+  const [a, b] = await pair(table('keep_local'), table('on'))
+  await a.sql('UPDATE t SET n = n + 0.25')
+  await inSync(a)
+  await b.sql('DELETE FROM t; INSERT INTO t VALUES (1, 7)')
+  await onAll([a, b], 'ALTER TABLE t ALTER n TYPE numeric(9,1)')
+  await inSync(a)
+  expect(await rowsOf([a, b])).toBe('(1,7.0)')
   expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
 })
 
