@@ -1,12 +1,12 @@
 /** A function runs under the present catalog, its caller perhaps under an earlier one: values are carried both ways (catalog/types/carried.ts). */
 import type { Catalog } from '../catalog/catalog.ts'
-import { carriedBack, carriedRow } from '../catalog/types/carried.ts'
+import { carriedBack, carriedRow, needsNoCarrying } from '../catalog/types/carried.ts'
 import type { CallInfo } from '../types/function.ts'
 import type { Value } from '../types/value.ts'
 
 export function argumentsUnder(catalog: Catalog, call: CallInfo, args: readonly Value[]): readonly Value[] {
   const from = call.madeUnder as Catalog | undefined
-  if (from === undefined || from.version === catalog.version) return args
+  if (from === undefined || needsNoCarrying(from, catalog)) return args
   return carriedRow({ catalog: from, types: call.argTypes }, catalog, args, call.context)
 }
 

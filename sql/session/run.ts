@@ -257,6 +257,8 @@ export class Runner implements Runs {
     nested = false,
   ): MaybePromise<string> {
     this.#session.checkFailed(statement)
+    const origin =
+      statement.isQuery || parameters.length === 0 ? undefined : originOf(this.#session.catalog, statement.givenTypes)
     this.#session.ensureTransaction(statement.tag)
     this.#session.transaction.refreshCatalog()
     if (statement.isQuery) {
@@ -282,7 +284,18 @@ export class Runner implements Runs {
     if (unrestricted !== undefined) refuseRestricted(this.#session, `execute ${unrestricted}`)
     const { txn, hasCatalogChanges } = this.#session.transaction
     const followsWrites = txn?.hasWrites === true || hasCatalogChanges
-    const call = { parameters, sink, simple, several: this.#session.severalStatements && simple, nested, followsWrites }
+    const session = this.#session
+    const call = {
+      // After a wait the statement is bound anew, under the catalog of then.
+      get parameters() {
+        return carriedRow(origin, session.catalog, parameters, session.context)
+      },
+      sink,
+      simple,
+      several: session.severalStatements && simple,
+      nested,
+      followsWrites,
+    }
     const writes = RESTARTABLE[statement.tag]
     const run = () => utility.run(this.#session, statement, call)
     const start = writes === undefined ? run : () => this.restartable(run, writes)

@@ -67,3 +67,20 @@ test.each(['in_sql', 'in_plpgsql'])('%s gives the rows of a table that was alter
   // PostgreSQL plans the caller anew, or answers 42804.
   expect(await behind('ALTER TABLE s ALTER a TYPE numeric USING a + 0.5', query)).toContain('40001')
 })
+
+const HOLDING = `DECLARE r s := (1, 2, '2020-01-01'); k refcursor; q record; BEGIN`
+const JSON_ROW = `(SELECT json_build_object('a', a, 'day', day) FROM in_sql())`
+
+test.each([
+  [
+    'OPEN',
+    `DO $$${HOLDING} OPEN k FOR SELECT r.a, r.day FROM s; FETCH k INTO q; CREATE TABLE t AS SELECT q.a, q.day; END$$`,
+  ],
+  ['CREATE TABLE AS', `DO $$${HOLDING} CREATE TABLE t AS SELECT r.a, (r).day FROM s; END$$`],
+  ['EXPLAIN', `DO $$${HOLDING} EXPLAIN ANALYZE CREATE TABLE t AS SELECT r.a, (r).day FROM s INTO q; END$$`],
+  ['json_populate_record', `CREATE TABLE t AS SELECT a, day FROM json_populate_record(NULL::s, ${JSON_ROW})`],
+])('%s reads the right fields of a row whose table was altered while it waited', async (_, statement) => {
+  await db.ask(ROWS)
+  expect(await behind('ALTER TABLE s DROP junk', statement)).not.toContain('ERROR')
+  expect(await db.ask('TABLE t')).toBe('2|2020-01-01\nSELECT 1')
+})

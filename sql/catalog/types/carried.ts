@@ -21,6 +21,7 @@ import {
   StandIn,
   type StoredAttribute,
   storedWhole,
+  Unfit,
 } from '../../types/record/composite.ts'
 import type { TypeContext, TypeLookup } from '../../types/type.ts'
 import type { RecordValue, Row, Value } from '../../types/value.ts'
@@ -45,17 +46,23 @@ export const mayBeAltered = (type: Oid): boolean =>
 export const originOf = (catalog: Catalog, types: readonly Oid[]): Origin | undefined =>
   types.some(mayBeAltered) ? { catalog: catalog.steady(), types } : undefined
 
+/** Catalogs whose statements were given stand-ins. A cursor keeps those, also when the change is rolled back and its type is as before. */
+const withStandIns = new WeakSet<Catalog>()
+
+export const needsNoCarrying = (from: Catalog, to: Catalog): boolean =>
+  from.version === to.version && !withStandIns.has(from)
+
 /** The value as `to` has its type; itself where nothing has changed. `from` must be steady. */
 export const carried = (from: Catalog, to: Catalog, type: Oid, value: Value, reader: Reader): Value =>
-  from.version === to.version ? value : moved({ from, to, reader, isBack: false }, type, value)
+  needsNoCarrying(from, to) ? value : moved({ from, to, reader, isBack: false }, type, value)
 
 /** The same for a caller, whose catalog may be the earlier one: what it cannot name is not lost. */
 export const carriedBack = (from: Catalog, to: Catalog, type: Oid, value: Value, reader: Reader): Value =>
-  from.version === to.version ? value : moved({ from, to, reader, isBack: true }, type, value)
+  needsNoCarrying(from, to) ? value : moved({ from, to, reader, isBack: true }, type, value)
 
 /** Columns beyond the origin's stay as they are. */
 export function carriedRow(origin: Origin | undefined, to: Catalog, row: Row, reader: Reader, carry = carried): Row {
-  if (origin === undefined || origin.catalog.version === to.version) return row
+  if (origin === undefined || needsNoCarrying(origin.catalog, to)) return row
   const { catalog, types } = origin
   return row.map((value, i) => (i < types.length ? carry(catalog, to, types[i]!, value, reader) : value))
 }
@@ -81,13 +88,15 @@ interface Way {
 }
 
 function moved(way: Way, type: Oid, value: Value): Value {
-  if (value === null || !mayBeAltered(type) || (type >= FIRST_USER_OID && !isAltered(way, type))) return value
-  return mapParts(way.from, type, value, (of, part, given) => {
-    if (way.to.typeRow(of.oid) === undefined || !isAltered(way, of.oid)) return part
+  if (value === null || !mayBeAltered(type)) return value
+  const stays = (each: Oid): boolean => each >= FIRST_USER_OID && !isAltered(way, each) && !withStandIns.has(way.from)
+  const change = (of: TypeRow, part: Value, given: Value): Value => {
+    if (way.to.typeRow(of.oid) === undefined || !(given instanceof StandIn || isAltered(way, of.oid))) return part
     return of.kind === 'e'
       ? movedLabel(way, of, part as string)
       : movedRecord(way, of.oid, part as RecordValue, given as RecordValue)
-  })
+  }
+  return mapParts(way.from, type, value, change, stays)
 }
 
 /** By the catalog that values come from, for the last one that they went to. */
@@ -133,6 +142,7 @@ function movedRecord(way: Way, type: Oid, record: RecordValue, given: RecordValu
     const catalog = given.lookup as Catalog
     return catalog.version === to.version ? given.meant : moved({ ...way, from: catalog }, type, given.meant)
   }
+  if (given instanceof Unfit) return moved({ ...way, from: given.lookup as Catalog }, type, given.before)
   const [before, now] = [composite(from, type), composite(to, type)]
   const stored = storedWhole(given, type)
   if (stored !== undefined && now.storage.kind === 'bytes') return now.storage.read(stored, 0, stored.length)
@@ -142,9 +152,20 @@ function movedRecord(way: Way, type: Oid, record: RecordValue, given: RecordValu
     if (isBack && record.values.length !== now.columns.length) throw alteredMeanwhile(now.name)
     return record
   }
-  const made = reshaped(way, type, record, attributes)
-  return isBack && !isLater(now, before) ? new StandIn(made, given, type, from) : made
+  const made = () => reshaped(way, type, record, attributes)
+  if (isBack && !isLater(now, before)) {
+    withStandIns.add(to)
+    return new StandIn(made(), given, type, from)
+  }
+  try {
+    return made()
+  } catch (error) {
+    if (!isOfData(error)) throw error
+    return new Unfit(now.columns, given, from, made)
+  }
 }
+
+const isOfData = (error: unknown): boolean => error instanceof SqlError && /^2[23]/.test(error.code)
 
 const composite = (lookup: TypeLookup, type: Oid): CompositeType => lookup.type(type) as CompositeType
 
@@ -222,7 +243,7 @@ function retyped(
     const made = now.input(text, column.typmod, reader)
     if (before.output(before.input(now.output(made, reader), -1, reader), reader) === text) return made
   } catch (error) {
-    if (!(error instanceof SqlError && /^2[23]/.test(error.code))) throw error
+    if (!isOfData(error)) throw error
   }
   throw alteredMeanwhile(of.name)
 }

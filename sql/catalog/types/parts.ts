@@ -4,6 +4,7 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { OID } from '../../types/oids.ts'
+import { Unfit } from '../../types/record/composite.ts'
 import { ArrayValue, MultirangeValue, RangeValue, RecordValue, type Value } from '../../types/value.ts'
 import { FIRST_USER_OID } from '../builtin/bootstrap.ts'
 import type { Catalog, TypeRow } from '../catalog.ts'
@@ -33,20 +34,26 @@ export function typesAndDomainsIn(catalog: Catalog, type: Oid): TypeRow[] {
 export const typesIn = (catalog: Catalog, type: Oid): TypeRow[] =>
   typesAndDomainsIn(catalog, type).filter(({ kind }) => kind !== 'd')
 
-/** `change` is asked of every label and every row of a named type, also inside arrays, rows and ranges. `before`: without its fields' changes. */
+/**
+ * `change` is asked of every label and every row of a named type, also inside arrays, rows and ranges. `before`: without its fields' changes.
+ * Values of the types that `skips` names are not looked into.
+ */
 export function mapParts(
   catalog: Catalog,
   given: Oid,
   value: Value,
   change: (type: TypeRow, value: Value, before: Value) => Value,
+  skips?: (type: Oid) => boolean,
 ): Value {
   if (value === null || (given < FIRST_USER_OID && given !== OID.record && given !== OID.recordArray)) return value
+  if (skips?.(given)) return value
   const type = catalog.baseType(given)
   const row = catalog.typeRow(type)
   if (row?.kind === 'e') return change(row, value, value)
+  if (value instanceof Unfit) return row?.kind === 'c' ? change(row, value, value) : value
   if (typeof value !== 'object') return value
   const all = (list: readonly Value[], typeOf: (i: number) => Oid): readonly Value[] => {
-    const next = list.map((each, i) => mapParts(catalog, typeOf(i), each, change))
+    const next = list.map((each, i) => mapParts(catalog, typeOf(i), each, change, skips))
     return next.some((each, i) => each !== list[i]) ? next : list
   }
   if (value instanceof ArrayValue && row !== undefined) {

@@ -8,7 +8,7 @@ import type { Catalog, FunctionRow } from '../../catalog/catalog.ts'
 import { contextOf } from '../../catalog/functions/call-context.ts'
 import { LANGUAGE } from '../../catalog/languages.ts'
 import { allows, securable } from '../../catalog/privileges/privileges.ts'
-import { mayBeAltered } from '../../catalog/types/carried.ts'
+import { carried, carriedBack, mayBeAltered } from '../../catalog/types/carried.ts'
 import {
   collatedType,
   collatorOf,
@@ -67,8 +67,9 @@ export function callSite(
   const names = row.argTypes.map((type) => catalog.typeRow(type)?.name ?? String(type))
   const argTypes = args.map(typeGiven)
   const isCarried = isRunBySession(row) && (mayBeAltered(returnType) || argTypes.some(mayBeAltered))
+  const body = underCollation(catalog, row, args) ?? (mayChange(row, args) ? readOnce(row) : bodyOf(row))
   return {
-    body: underCollation(catalog, row, args) ?? (mayChange(row, args) ? readOnce(row) : bodyOf(row)),
+    body: body !== undefined && POPULATES.test(row.source) ? forStatement(catalog.steady(), body) : body,
     strict: row.strict,
     signature: `${row.name}(${names.join(', ')})`,
     argTypes,
@@ -79,6 +80,28 @@ export function callSite(
     isConstant: row.volatility === 'i' && args.every(({ kind }) => kind === 'const' || kind === 'param'),
     madeUnder: isCarried ? catalog.steady() : undefined,
   }
+}
+
+const POPULATES = /^(jsonb?|hstore)_populate_record(set)?$/
+
+/** These ask the session for their row type when they are bound, and by then it may be another than their statement's. */
+function forStatement(catalog: Catalog, body: FunctionBody): FunctionBody {
+  if (body.kind !== 'bound' && body.kind !== 'set') return body
+  const bind = (call: CallInfo) => {
+    const {
+      context,
+      argTypes: [type],
+    } = call
+    const populate = body.bind(call) as (base: Value, from: Value) => Value | Iterable<Value>
+    const now = contextOf(call).catalog.steady()
+    if (now.version === catalog.version) return populate
+    const back = (row: Value): Value => carriedBack(now, catalog, type!, row, context)
+    return (base: Value, from: Value) => {
+      const made = populate(carried(catalog, now, type!, base, context), from)
+      return body.kind === 'set' ? Array.from(made as Iterable<Value>, back) : back(made as Value)
+    }
+  }
+  return { ...body, bind } as FunctionBody
 }
 
 /** A row of a named type is given as itself to a function of any record: a NULL still has that type's columns. */

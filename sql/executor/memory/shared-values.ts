@@ -3,6 +3,7 @@
  * value is written a second time it stays in memory, and an execution's files hold only its number.
  */
 import { isHeapTight } from '../../types/heap.ts'
+import type { TypeLookup } from '../../types/type.ts'
 import type { Value } from '../../types/value.ts'
 
 /** All these as a file would hold them. */
@@ -16,6 +17,8 @@ const SAME_LENGTH_MAX = 8
 
 export class SharedValues {
   readonly values: Value[] = []
+  /** Those of rows that stand in for others (types/record/composite.ts), which no file can hold. */
+  readonly lookups: TypeLookup[] = []
   readonly #numbers = new Map<Value, number>()
   readonly #recent: { readonly value: Value; readonly bytes: number }[] = []
   #room = ALL_BYTES_MAX

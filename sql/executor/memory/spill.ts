@@ -15,6 +15,7 @@ import { fileErrorWords } from '../../types/file-error.ts'
 import { checkHeap } from '../../types/heap.ts'
 import { StoredJsonb } from '../../types/json/stored-value.ts'
 import { readUuid, writeUuid } from '../../types/misc/identifiers.ts'
+import { StandIn } from '../../types/record/composite.ts'
 import {
   ArrayValue,
   BitString,
@@ -68,6 +69,7 @@ const TAG = {
   storedJsonb: 25,
   uuid: 26,
   shared: 27,
+  standIn: 28,
 } as const // prettier-ignore
 const SPECIALS = [undefined, 'NaN', 'Infinity', '-Infinity'] as const
 
@@ -202,6 +204,14 @@ export class Encoder {
       this.uint32(number)
     }
   }
+  /** Its own fields follow, as a record. */
+  #meant({ meant, type, lookup }: StandIn, lookups: SharedValues['lookups']): void {
+    if (!lookups.includes(lookup)) lookups.push(lookup)
+    this.tag(TAG.standIn)
+    this.uint32(type)
+    this.uint32(lookups.indexOf(lookup))
+    this.value(meant)
+  }
   number(n: number): void {
     if ((n | 0) === n && !Object.is(n, -0)) {
       // A tag leaves room for what follows it.
@@ -257,6 +267,7 @@ export class Encoder {
       this.list(v.dimensions)
       this.list(v.lower)
     } else if (v instanceof RecordValue) {
+      if (v instanceof StandIn && this.#shared !== undefined) this.#meant(v, this.#shared.lookups)
       this.tag(TAG.record)
       this.list(v.values)
       this.list(v.types)
@@ -397,6 +408,11 @@ export class Decoder {
         const names = this.value() as unknown as readonly string[] | null
         const collations = this.value() as unknown as readonly Oid[] | null
         return new RecordValue(values, types, names ?? undefined, collations ?? undefined)
+      }
+      case TAG.standIn: {
+        const [type, lookup] = [this.uint32() as Oid, this.#shared!.lookups[this.uint32()]!]
+        const meant = this.value() as RecordValue
+        return new StandIn(this.value() as RecordValue, meant, type, lookup)
       }
       case TAG.bits:
         return new BitString(this.bytes(), this.uint32())

@@ -198,19 +198,20 @@ export class VariablesInSight implements Variables {
   readonly watched: Watched[] = []
   readonly mentions: Mention[] = []
   readonly #scope: Scope
-  readonly #catalog: Catalog
+  /** A statement that is bound again, after a wait or at FETCH, has its parameters carried to the catalog of then. */
+  readonly #session: Backend
   readonly #values: readonly Value[]
   readonly #all: readonly Variable[]
   constructor(
     scope: Scope,
     all: readonly Variable[],
-    catalog: Catalog,
+    session: Backend,
     values: readonly Value[],
     conflict: Variables['conflict'],
   ) {
     this.#scope = scope
     this.#all = all
-    this.#catalog = catalog
+    this.#session = session
     this.#values = values
     this.conflict = conflict
   }
@@ -230,7 +231,7 @@ export class VariablesInSight implements Variables {
       this.#mention(variable)
       if (variable.shape !== 'record') return e
       this.#watch(variable).isWhole = true
-      return { ...e, type: typeOfRecord(this.#catalog, this.#values[variable.slot]!) }
+      return { ...e, type: typeOfRecord(this.#session.catalog, this.#values[variable.slot]!) }
     }
     const [name, ...more] = rest as [string, ...string[]]
     const fields = this.fields(variable.slot + 1)
@@ -255,7 +256,7 @@ export class VariablesInSight implements Variables {
     const variable = this.#all[parameter - 1]
     if (variable === undefined || variable.shape === 'scalar') return undefined
     if (variable.shape === 'record') this.#watch(variable)
-    return fieldsOf(this.#catalog, variable, this.#values[variable.slot]!)
+    return fieldsOf(this.#session.catalog, variable, this.#values[variable.slot]!)
   }
 
   #mention(mention: Mention): void {

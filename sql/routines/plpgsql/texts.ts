@@ -33,7 +33,7 @@ export function contextIn(
   const { session, values } = frame
   const conflict =
     around.conflict ?? (session.settings.get('plpgsql.variable_conflict') as VariablesInSight['conflict'])
-  const variables = new VariablesInSight(scope, around.variables, session.catalog, values, conflict)
+  const variables = new VariablesInSight(scope, around.variables, session, values, conflict)
   const types = parameterTypes(around.variables, values.length)
   return {
     b: {

@@ -251,7 +251,13 @@ async function analyzeCreation(
     insert = { statement, prepared: run.prepared, parameters }
     return run.tag
   }
-  await utilityFor(creation.tag)!.run(session, creation, { ...call, measured })
+  await utilityFor(creation.tag)!.run(session, creation, {
+    ...call,
+    measured,
+    get parameters() {
+      return call.parameters
+    },
+  })
   return insert
 }
 

@@ -42,6 +42,19 @@ export class StandIn extends RecordValue {
   }
 }
 
+/** A row with a field that its attribute's new type cannot hold. Only reading it fails: a migration often keeps one that it has done with. */
+export class Unfit extends RecordValue {
+  readonly before: RecordValue
+  /** Has the type as `before` is of it. */
+  readonly lookup: TypeLookup
+  constructor(columns: readonly CompositeColumn[], before: RecordValue, lookup: TypeLookup, made: () => RecordValue) {
+    super([], headOf(columns).types, headOf(columns).names)
+    this.before = before
+    this.lookup = lookup
+    Object.defineProperty(this, 'values', { get: () => made().values })
+  }
+}
+
 export const asShown = (record: RecordValue): RecordValue => (record instanceof StandIn ? record.meant : record)
 
 export const alteredMeanwhile = (type: string) =>

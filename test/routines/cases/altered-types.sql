@@ -172,3 +172,39 @@ do $$ declare x kept; xs kept[]; begin
   insert into kept select * from unnest(xs);
 end $$;
 select * from kept;
+-- A cursor keeps what a function gave it while the type had another attribute.
+create type span as (a int, b int);
+create table spans (v span);
+insert into spans values ('(1,2)');
+create function widened(x span) returns span stable language plpgsql as $$
+begin return jsonb_populate_record(x, '{"n": 2000000}'); end $$;
+begin;
+declare wide scroll cursor for select widened(v) from spans;
+savepoint narrow;
+alter type span add attribute n int;
+fetch wide;
+rollback to narrow;
+fetch first from wide;
+commit;
+-- A row that the new type cannot hold is in nobody's way until it is read.
+create table words (id int, word text);
+insert into words values (1, 'one');
+create function measured(x words) returns int language sql as $$ alter table words alter word type int using length(word); select 1 $$;
+begin;
+select measured('(2,two)');
+rollback;
+do $$ declare r record; x words; begin
+  for r in select words from words loop x := r.words; end loop;
+  begin alter table words alter word type int using 0; perform 1 / 0; exception when division_by_zero then null; end;
+  insert into words select x.*;
+  alter table words alter word type int using length(word);
+  x := row(2, 5);
+  insert into words select x.*;
+end $$;
+select * from words;
+-- What the calling statement cannot name comes back from a temporary file.
+create function longer(x span, alters bool) returns span language plpgsql as $$
+begin if alters then alter type span add attribute n int; end if; return jsonb_populate_record(x, '{"n": 7}'); end $$;
+set work_mem = '64kB';
+insert into spans select v from (select longer(v, i = 1) as v, i from spans, generate_series(1, 2000) i offset 0) q order by -i;
+select v, count(*) from spans group by v order by v;
