@@ -494,7 +494,8 @@ export class Runner implements Runs {
   }
 
   async #keepRest(portal: Portal, steps: Steps): Promise<void> {
-    const store = (portal.kept = new RowStore(portal.execution!))
+    // The query closes its own files when it ends.
+    const store = (portal.kept = new RowStore({ ...portal.execution!, kept: new Map() }))
     let failure: { readonly error: unknown } | undefined
     try {
       for (let step = steps.next(); !step.done; step = steps.next()) {

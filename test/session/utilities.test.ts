@@ -224,6 +224,18 @@ describe('cursors over tables', () => {
     await e.ask('ROLLBACK')
   })
 
+  test('its rest may be larger than work_mem', async () => {
+    const e = await embedded()
+    const [session, sink] = [await e.session(), collect()]
+    await e.ask(`BEGIN; SET LOCAL work_mem = '64kB'`)
+    await session.parse('wide', `SELECT repeat('x', 100) || n FROM generate_series(1, 5000) n`, [])
+    await session.bind('rows', 'wide', [], [], [])
+    await session.execute('rows', 1, sink)
+    await e.ask('SELECT count(*) FROM pg_am')
+    await session.execute('rows', 0, sink)
+    expect(sink.rows.length).toBe(5000)
+  })
+
   test.each(['UPDATE t SET a = 2', 'DO $$BEGIN UPDATE t SET a = 2; END$$'])(
     'begun or only bound, it does not see %s',
     async (change) => {
