@@ -5,7 +5,7 @@ export const SUBSCRIPTIONS = `${SUBSCRIPTION_SCHEMA}.${SUBSCRIPTION_TABLE}`
 
 /** A table that a refresh has added, and whose rows are still to come. */
 export const UNCOPIED = 'uncopied'
-/** `since`, of one that a refresh has added: UNCOPIED, then the position in the publisher's log from which its changes count. */
+/** `since`: the position in the publisher's log from which its changes count, or UNCOPIED. Without one they all do, and the first copy brings its rows. */
 export type FollowedTable = readonly [schema: string, name: string, publishersOid: number, since?: string]
 
 /** One that is renamed at the publisher is known by its oid: left out, its changes would be lost. */
