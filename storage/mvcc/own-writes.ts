@@ -28,6 +28,21 @@ const SEARCHED_MAX = 16
 const INITIAL_BYTES = 8 << 10
 const NO_BYTES = Buffer.alloc(0)
 
+/** Below this a loop copies faster than a call. */
+const COPY_LOOP_MAX = 96
+
+function copy(from: Buffer, start: number, end: number, to: Buffer, at: number): void {
+  if (end - start > COPY_LOOP_MAX) from.copy(to, at, start, end)
+  else for (let i = start, j = at; i < end; i++, j++) to[j] = from[i]!
+}
+
+function putWord(to: Buffer, at: number, word: number): void {
+  to[at] = word
+  to[at + 1] = word >>> 8
+  to[at + 2] = word >>> 16
+  to[at + 3] = word >>> 24
+}
+
 /** A page being put together from stored rows and buffered entries. */
 export class MergedPage {
   /** None until a row comes: most scans meet no own write, and a buffer costs as much as a short scan. */
@@ -43,7 +58,7 @@ export class MergedPage {
   /** Copies `count` rows that lie one after the other. */
   addStored(from: Buffer, start: number, end: number, count: number): void {
     const at = this.#reserve(end - start)
-    from.copy(this.buffer, at, start, end)
+    copy(from, start, end, this.buffer, at)
     this.count += count
   }
 
@@ -51,12 +66,13 @@ export class MergedPage {
     const keyLength = writes.keyLength(entry)
     const valueLength = writes.valueLength(entry)
     const at = this.#reserve(PAGE_HEADER_BYTES + keyLength + valueLength)
-    this.buffer.writeUInt32LE(keyLength, at)
-    this.buffer.writeUInt32LE(valueLength, at + 4)
-    this.buffer.writeUInt32LE(OWN_LOW, at + 8)
-    this.buffer.writeUInt32LE(OWN_HIGH, at + 12)
+    const to = this.buffer
+    putWord(to, at, keyLength)
+    putWord(to, at + 4, valueLength)
+    putWord(to, at + 8, OWN_LOW)
+    putWord(to, at + 12, OWN_HIGH)
     const start = writes.keyStart(entry)
-    writes.bufferOf(entry).copy(this.buffer, at + PAGE_HEADER_BYTES, start, start + keyLength + valueLength)
+    copy(writes.bufferOf(entry), start, start + keyLength + valueLength, to, at + PAGE_HEADER_BYTES)
     this.count++
   }
 

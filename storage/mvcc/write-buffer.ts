@@ -16,6 +16,7 @@
 import { type Entries, ENTRY_HEADER_BYTES as HEADER_BYTES, ENTRY_REMOVED as REMOVED } from '../engine/engine.ts'
 import type { Key } from '../keys/brand.ts'
 import { giveBack } from './give-back.ts'
+import { type Order, orderTo, sameWords, seekFor } from './sought-key.ts'
 
 /** Address arithmetic: every chunk is a whole number of units. The first chunk has one, later ones CHUNK_UNITS. */
 const UNIT_BITS = 14
@@ -27,6 +28,7 @@ const GIVEN_BACK_UNITS = 4 * CHUNK_UNITS
 const APART_UNITS = 16 * CHUNK_UNITS
 const APART_VALUE_MAX = 64
 const LEAF_ENTRIES = 128
+const HEADER_WORDS = HEADER_BYTES >>> 2
 /** No entry: nothing was there before; in the journal, nothing was written (a mark). */
 const NONE = 0xffff_ffff
 /** So many writes behind a mark are looked at: a millisecond. */
@@ -60,8 +62,6 @@ interface Lane {
 interface Leaf {
   readonly entries: Uint32Array
   count: number
-  /** Its first key, once a search has asked: that saves a visit to the entry's chunk, and strings compare sooner. */
-  first: Key | undefined
 }
 
 /** Chunks of ended transactions, for the next ones: V8 answers every few megabytes of new buffers with a full collection. */
@@ -92,7 +92,7 @@ function twiceAsLong(numbers: Uint32Array<ArrayBuffer>): Uint32Array<ArrayBuffer
   return bigger
 }
 
-const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0, first: undefined })
+const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0 })
 
 /** What a transaction had written at some time. */
 export interface WritesMark {
@@ -260,12 +260,17 @@ export class WriteBuffer {
     const last = this.#leaves.length - 1
     const leaf = this.#leaves[last]!
     let before = NONE
-    if (leaf.count === 0 || this.#isAboveTop(key) || this.#compare(key, leaf.entries[leaf.count - 1]!) > 0) {
+    let isLast = leaf.count === 0 || this.#isAboveTop(key)
+    if (!isLast) {
+      seekFor(key)
+      isLast = this.#order(leaf.entries[leaf.count - 1]!, 0) > 0
+    }
+    if (isLast) {
       this.#top = last > 0 ? key : undefined
       this.#leaf = last
       this.#slot = leaf.count
       this.#insert(at)
-    } else if (this.#find(key)) {
+    } else if (this.#findSought()) {
       const entries = this.#leaves[this.#leaf]!.entries
       before = entries[this.#slot]!
       entries[this.#slot] = at
@@ -308,7 +313,6 @@ export class WriteBuffer {
     }
     const { entries } = leaf
     if (this.#slot < leaf.count) entries.copyWithin(this.#slot + 1, this.#slot, leaf.count)
-    if (this.#slot === 0) leaf.first = undefined
     entries[this.#slot] = at
     leaf.count++
   }
@@ -318,57 +322,81 @@ export class WriteBuffer {
     const leaf = this.#leaves[this.#leaf]!
     leaf.entries.copyWithin(this.#slot, this.#slot + 1, leaf.count)
     leaf.count--
-    leaf.first = undefined
     if (leaf.count === 0 && this.#leaves.length > 1) this.#leaves.splice(this.#leaf, 1)
   }
 
   /** Sets (#leaf, #slot) to the first entry at or above the key; true when it is the key's own. */
   #find(key: Key): boolean {
-    const near = this.#findNear(key)
+    seekFor(key)
+    return this.#findSought()
+  }
+
+  #findSought(): boolean {
+    const near = this.#findNear()
     if (near !== undefined) return near
+    // So many words the sought key has in common with the keys on either side, and thus with all between.
+    let sameBelow = 0
+    let sameAbove = 0
     let low = 0
     let high = this.#leaves.length - 1
     // The last leaf that begins at or below the key.
     while (low < high) {
       const middle = (low + high + 1) >>> 1
-      const each = this.#leaves[middle]!
-      if (key >= (each.first ??= this.keyOf(each.entries[0]!))) low = middle
-      else high = middle - 1
+      const order = this.#order(this.#leaves[middle]!.entries[0]!, Math.min(sameBelow, sameAbove))
+      if (order >= 0) {
+        low = middle
+        sameBelow = sameWords(order)
+      } else {
+        high = middle - 1
+        sameAbove = sameWords(order)
+      }
     }
     this.#leaf = low
-    const leaf = this.#leaves[low]!
+    const { entries, count } = this.#leaves[low]!
     let from = 0
-    let to = leaf.count
+    let to = count
     while (from < to) {
       const middle = (from + to) >>> 1
-      const order = this.#compare(key, leaf.entries[middle]!)
+      const order = this.#order(entries[middle]!, Math.min(sameBelow, sameAbove))
       if (order === 0) {
         this.#slot = middle
         return true
       }
-      if (order > 0) from = middle + 1
-      else to = middle
+      if (order > 0) {
+        from = middle + 1
+        sameBelow = sameWords(order)
+      } else {
+        to = middle
+        sameAbove = sameWords(order)
+      }
     }
     this.#slot = from
     return false
   }
 
   /** The same for a key at or right behind the place of the last one; undefined when it is elsewhere. */
-  #findNear(key: Key): boolean | undefined {
+  #findNear(): boolean | undefined {
     const leaf = this.#leaves[this.#leaf]
     if (leaf === undefined || this.#slot > leaf.count) return undefined
-    let order = this.#slot < leaf.count ? this.#compare(key, leaf.entries[this.#slot]!) : -1
+    let order = this.#slot < leaf.count ? this.#order(leaf.entries[this.#slot]!, 0) : -1
     if (order === 0) return true
     if (order > 0) this.#slot++
-    else if (this.#slot === 0 || this.#compare(key, leaf.entries[this.#slot - 1]!) <= 0) return undefined
+    else if (this.#slot === 0 || this.#order(leaf.entries[this.#slot - 1]!, 0) <= 0) return undefined
     if (order > 0 && this.#slot < leaf.count) {
-      order = this.#compare(key, leaf.entries[this.#slot]!)
+      order = this.#order(leaf.entries[this.#slot]!, 0)
       if (order === 0) return true
       return order > 0 ? undefined : false
     }
     if (this.#slot < leaf.count) return false
     const after = this.#leaves[this.#leaf + 1]
-    return after === undefined || this.#compare(key, after.entries[0]!) < 0 ? false : undefined
+    return after === undefined || this.#order(after.entries[0]!, 0) < 0 ? false : undefined
+  }
+
+  /** Where the sought key lies from an entry's, whose first `same` words it is known to have. */
+  #order(at: number, same: number): Order {
+    const { base, words, bytes } = this.#chunks[at >>> UNIT_BITS]!
+    const header = (at - base) >>> 2
+    return orderTo(words, bytes, header + HEADER_WORDS, words[header]!, same)
   }
 
   #compare(key: Key, at: number): number {
@@ -637,7 +665,6 @@ export class WriteBuffer {
     for (const leaf of leaves) {
       const { entries, count } = leaf
       leaf.count = 0
-      leaf.first = undefined
       for (let i = 0; i < count; i++) {
         const entry = this.asOf(entries[i]!, writes)
         if (entry !== undefined) entries[leaf.count++] = entry

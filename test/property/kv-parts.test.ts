@@ -94,6 +94,30 @@ test('a write buffer is an ordered map with undo', () => {
   )
 })
 
+test('a write buffer orders keys of any length, however much they have in common', () => {
+  const tail = fc.string({ unit: fc.constantFrom('\0', 'a', '\x80', '\xff'), maxLength: 7 })
+  const key = fc
+    .tuple(fc.constantFrom(1, 4, 13, 250, 256, 300), tail)
+    .map(([length, end]) => ('a'.repeat(length) + end) as Key)
+  const many = fc.array(key, { maxLength: 900, size: 'max' })
+  fc.assert(
+    fc.property(many, many, (written, asked) => {
+      const buffer = new WriteBuffer()
+      for (const each of written) buffer.put(each, Buffer.from('\xff\0', 'latin1'))
+      const sorted = [...new Set(written)].sort()
+      expect([...buffer.leaves()].flatMap(({ entries }) => [...entries].map((at) => buffer.keyOf(at)))).toEqual(sorted)
+      const position = { leaf: 0, slot: 0 }
+      const found = asked.map((each) => {
+        buffer.seek(position, each)
+        const at = buffer.entryAt(position)
+        return [at === undefined ? undefined : buffer.keyOf(at), buffer.has(each)]
+      })
+      expect(found).toEqual(asked.map((each) => [sorted.find((other) => other >= each), sorted.includes(each)]))
+    }),
+    { numRuns: 20 },
+  )
+})
+
 test('a scan with own writes is the merge of both, in both directions, in pages of any size', async () => {
   const stored = fc.uniqueArray(keys, { maxLength: 80 })
   await fc.assert(
