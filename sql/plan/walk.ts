@@ -95,11 +95,23 @@ const mapKey = (key: SortKey, f: (child: Expression) => Expression): SortKey => 
 export function forEachChild(e: Expression, visit: (child: Expression) => void): void {
   passNode()
   switch (e.kind) {
+    case 'const':
+    case 'var':
+    case 'column':
+      return
     case 'call':
     case 'and':
     case 'or':
     case 'coalesce':
       for (const arg of e.args) visit(arg)
+      return
+    case 'case':
+      if (e.arg !== undefined) visit(e.arg)
+      for (const { when, then } of e.whens) {
+        visit(when)
+        visit(then)
+      }
+      visit(e.otherwise)
       return
     case 'relabel':
     case 'coerce-io':

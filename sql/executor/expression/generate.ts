@@ -24,6 +24,7 @@ import { RecordValue, type Row, type Value } from '../../types/value.ts'
 import type { ExpressionEnv } from '../env.ts'
 import type { Execution } from '../operator.ts'
 import { ArrayTest, arraySite } from './any-array.ts'
+import { caseTable } from './case-table.ts'
 import { type DomainRules, domainRules, obey } from './domain.ts'
 import { evaluate, isImmutableByText, unplanned } from './evaluate.ts'
 import { fieldTypes } from './field-types.ts'
@@ -88,6 +89,8 @@ export function bindDomain(rules: DomainRules, env: ExpressionEnv, x: Execution)
 const LONG_SOURCE = 20_000
 /** As in a group of the planner's (long-or.ts). */
 const APART_ALTERNATIVES = 16
+/** Of a CASE. */
+const APART_ARMS = 64
 const ARROW = /^(\([\w, ]*\)) => (?=\{)/
 
 /** V8 reads a function once for each one around it, but for `function` in parentheses, which it compiles at once. */
@@ -470,29 +473,30 @@ export class CodeWriter {
 
   /**
    * As a function of its own, made when a row first gets so far: V8 cannot pause while it reads a long one, and never optimizes it.
-   * Undefined: it needs more of its surroundings than columns.
+   * `write` writes its statements, which compute `parts`, and gives its result. Undefined: they hold a subquery.
    */
-  #apart(e: Expression): string | undefined {
+  #apart(parts: readonly Expression[], write: (w: CodeWriter) => string): string | undefined {
     const used = new Set<number>()
-    const isBound = some(e, (part) => {
+    const hasSubquery = (part: Expression): boolean => {
       if (part.kind === 'column') used.add(part.index)
-      return part.kind === 'subplan' || part.kind === 'case-test'
-    })
-    if (isBound) return undefined
+      return part.kind === 'subplan'
+    }
+    if (parts.some((part) => some(part, hasSubquery))) return undefined
     const [env, columns, slot] = [this.#env, [...used], this.fresh('b')]
     let made: ((x: Execution) => unknown) | undefined
     const bind = (x: Execution): unknown => {
       if (made === undefined) {
         const w = new CodeWriter(env, { column: (index) => `column${index}` })
-        const result = w.value(e)
-        made = w.build(
-          `(${columns.map((index) => `column${index}`).join()}) => { ${w.lines.join('\n')}\nreturn ${result} }`,
-        )
+        w.#caseTest = ['tested']
+        const result = write(w)
+        const names = ['tested', ...columns.map((index) => `column${index}`)]
+        made = w.build(`(${names.join()}) => { ${w.lines.join('\n')}\nreturn ${result} }`)
       }
       return made(x)
     }
     this.#setup.push(`let ${slot}`)
-    return this.#let(`(${slot} ??= ${this.bind(bind)}(x))(${columns.map((index) => this.#columnValue(index)).join()})`)
+    const args = [this.#caseTest.at(-1) ?? 'null', ...columns.map((index) => this.#columnValue(index))]
+    return this.#let(`(${slot} ??= ${this.bind(bind)}(x))(${args.join()})`)
   }
 
   #junction(e: Of<'and' | 'or'>): string {
@@ -503,7 +507,7 @@ export class CodeWriter {
     this.block(`${label}:`, () => {
       for (const arg of e.args) {
         const isLong = arg.kind === 'or' && arg.args.length >= APART_ALTERNATIVES
-        const value = (isLong ? this.#apart(arg) : undefined) ?? this.value(arg)
+        const value = (isLong ? this.#apart([arg], (w) => w.value(arg)) : undefined) ?? this.value(arg)
         this.lines.push(`if (${value} === ${decided}) { ${result} = ${decided}; break ${label} }`)
         if (!this.#notNull.has(value)) this.lines.push(`if (${value} === null) ${result} = null`)
       }
@@ -538,16 +542,40 @@ export class CodeWriter {
     this.block(`${label}:`, () => {
       const outside = this.#caseTest
       if (e.arg !== undefined) this.#caseTest = [...outside, this.value(e.arg)]
-      for (const { when, then } of e.whens) {
-        const holds = this.value(when)
-        this.block(`if (${holds} === true)`, () => {
-          this.lines.push(`${result} = ${this.value(then)}; break ${label}`)
-        })
-      }
+      const leave = (value: string): string => `${result} = ${value}; break ${label}`
+      if (e.whens.length > APART_ARMS) this.#manyArms(e.whens, leave)
+      else this.#arms(e.whens, leave)
       this.lines.push(`${result} = ${this.value(e.otherwise)}`)
       this.#caseTest = outside
     })
     return result
+  }
+
+  /** `leave`: the statements that end the CASE with a value. */
+  #arms(arms: Of<'case'>['whens'], leave: (value: string) => string): void {
+    for (const { when, then } of arms)
+      this.block(`if (${this.value(when)} === true)`, () => this.lines.push(leave(this.value(then))))
+  }
+
+  #manyArms(arms: Of<'case'>['whens'], leave: (value: string) => string): void {
+    const leaveIfFound = (value: string) => this.lines.push(`if (${value} !== undefined) { ${leave(value)} }`)
+    const table = caseTable(this.#env.catalog, arms)
+    if (table !== undefined) {
+      leaveIfFound(this.#let(`${this.bind(table.results)}.get(${this.value(table.subject)})`))
+      return
+    }
+    for (let from = 0; from < arms.length; from += APART_ARMS) {
+      const group = arms.slice(from, from + APART_ARMS)
+      const found = this.#apart(
+        group.flatMap(({ when, then }) => [when, then]),
+        (w) => {
+          w.#arms(group, (value) => `return ${value}`)
+          return 'undefined'
+        },
+      )
+      if (found === undefined) this.#arms(group, leave)
+      else leaveIfFound(found)
+    }
   }
 
   #coalesce(e: Of<'coalesce'>): string {
