@@ -138,14 +138,24 @@ const comesWithType = ({ catalog }: BindContext, { left, right, namespace }: Ope
 /** Where none in `uses` fits, an earlier release has left the operator out, as that of IN with a subquery. */
 const withWholePath = ({ uses: _, ...b }: BindContext): BindContext => b
 
-function operatorsNamed(b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] {
+const operatorsNamed = (b: BindContext, op: OperatorName, kind: 'b' | 'l', location?: number): OperatorCandidate[] =>
+  visibleAmong(b, b.catalog.operatorsByName(op.name), op, kind, location)
+
+/** `rows` have the operator's name. */
+function visibleAmong(
+  b: BindContext,
+  rows: readonly OperatorRow[],
+  op: OperatorName,
+  kind: 'b' | 'l',
+  location?: number,
+): OperatorCandidate[] {
   const namespace = op.schema === undefined ? undefined : requireRoutineNamespace(b, op.schema, location)
   const isFound = (row: OperatorRow) =>
     (pathRank(b, row.namespace) >= 0 && (mayBeMeant(b, row) || comesWithType(b, row))) ||
     b.knownOperators?.has(row.oid) === true
-  const found = b.catalog
-    .operatorsByName(op.name)
-    .filter((row) => row.kind === kind && (namespace === undefined ? isFound(row) : row.namespace === namespace))
+  const found = rows.filter(
+    (row) => row.kind === kind && (namespace === undefined ? isFound(row) : row.namespace === namespace),
+  )
   const rank = ({ namespace: own }: OperatorRow) => (pathRank(b, own) < 0 ? Number.POSITIVE_INFINITY : pathRank(b, own))
   const hides = (first: OperatorRow, row: OperatorRow): boolean =>
     first.left === row.left && first.right === row.right && rank(first) < rank(row)
@@ -162,16 +172,19 @@ export function findBinaryOperator(
   right: Oid,
   location?: number,
 ): OperatorRow | undefined {
-  const candidates = operatorsNamed(b, op, 'b', location)
+  const named = b.catalog.operatorsByName(op.name)
   const l = left === OID.unknown && right !== OID.unknown ? right : left
   const r = right === OID.unknown && left !== OID.unknown ? left : right
-  const exact = (x: Oid, y: Oid) => candidates.find((candidate) => candidate.args[0] === x && candidate.args[1] === y)
+  const exact = (x: Oid, y: Oid): OperatorCandidate | undefined => {
+    const alike = named.filter((row) => row.left === x && row.right === y)
+    return visibleAmong(b, alike, op, 'b', location)[0]
+  }
   const found =
     exact(left, right) ??
     exact(l, r) ??
     (l === r && baseType(b, l) !== l ? exact(baseType(b, l), baseType(b, l)) : undefined)
   if (found !== undefined) return found.row
-  const fits = matching(b, [left, right], candidates)
+  const fits = matching(b, [left, right], visibleAmong(b, named, op, 'b', location))
   if (fits.length === 1) return fits[0]!.row
   if (fits.length === 0 && b.uses !== undefined) return findBinaryOperator(withWholePath(b), op, left, right, location)
   return selectCandidate(b, [left, right], fits)?.row

@@ -58,6 +58,7 @@ class Table<T extends { readonly oid: Oid }> {
   readonly #file: string
   readonly #make: (row: FieldReader) => T
   readonly #rows = new Map<number, T>()
+  readonly #named = new Map<string, readonly T[]>()
   readonly #byOid: () => ReadonlyMap<number, number>
   readonly #byName: () => ReadonlyMap<string, readonly number[]>
 
@@ -103,8 +104,13 @@ class Table<T extends { readonly oid: Oid }> {
     return line === undefined ? undefined : this.at(line)
   }
 
+  /** The same list each time. */
   byName(name: string): readonly T[] {
-    return (this.#byName().get(name) ?? []).map((line) => this.at(line))
+    let rows = this.#named.get(name)
+    if (rows !== undefined) return rows
+    rows = (this.#byName().get(name) ?? []).map((line) => this.at(line))
+    if (rows.length > 0) this.#named.set(name, rows)
+    return rows
   }
 
   *all(): Iterable<T> {

@@ -107,6 +107,7 @@ export interface HomedRow {
 export class ExtensionHomes {
   readonly #homes: ReadonlyMap<string, Oid>
   readonly #made = new Map<HomedRow, HomedRow>()
+  readonly #lists = new WeakMap<readonly HomedRow[], readonly HomedRow[]>()
   constructor(created: Iterable<{ readonly name: string; readonly namespace: Oid }>) {
     this.#homes = new Map([...created].map((row) => [row.name, row.namespace]))
   }
@@ -125,6 +126,13 @@ export class ExtensionHomes {
     let made = this.#made.get(row)
     if (made === undefined) this.#made.set(row, (made = { ...row, namespace: home }))
     return made as R
+  }
+
+  /** Those that are there. */
+  ofAll<R extends HomedRow>(kind: HomedKind, rows: readonly R[]): readonly R[] {
+    let list = this.#lists.get(rows)
+    if (list === undefined) this.#lists.set(rows, (list = rows.flatMap((row) => this.of(kind, row) ?? [])))
+    return list as readonly R[]
   }
 }
 

@@ -149,7 +149,7 @@ export class CatalogView implements Catalog {
     return this.extensionHomes.of(kind, row)
   }
   #allSeen<R extends HomedRow>(kind: HomedKind, rows: readonly R[]): readonly R[] {
-    return rows.some((row) => extensionOf(kind, row.oid) !== undefined) ? [...this.#eachSeen(kind, rows)] : rows
+    return rows.some((row) => extensionOf(kind, row.oid) !== undefined) ? this.extensionHomes.ofAll(kind, rows) : rows
   }
   *#eachSeen<R extends HomedRow>(kind: HomedKind, rows: Iterable<R>): Iterable<R> {
     for (const row of rows) {
