@@ -40,6 +40,8 @@ const levelsUsed = new WeakMap<RelationRow, Set<Term>[]>()
 
 /** Most rows have few neighbours in one of the columns, and then little is needed of the others. */
 const FIRST_PAGE_ENTRIES = 8
+/** Reading so many rows costs less than a search for ranges in the next column. */
+const FEW_ENTRIES = 3 * FIRST_PAGE_ENTRIES - 1
 
 /** One exclusion constraint in one execution. */
 export class ExclusionRun {
@@ -67,9 +69,18 @@ export class ExclusionRun {
     if (!this.#index.holds(row)) return undefined
     const values = this.#index.values(row)
     if (values.includes(null)) return undefined
-    const ways = this.#ways(row, key, values)
     const own = isPut ? key : undefined
-    return this.#beingPut(ways, values, own) ?? this.#present(ways, values, own)
+    const ways: (readonly Place[])[] = []
+    for (const spans of this.#ways(row, key, values)) {
+      const few = spans.length > 1 ? undefined : atMost(FEW_ENTRIES, this.#rows(spans, ways.length, own))
+      if (few !== undefined) return this.#beingPut([spans], values, own) ?? this.#among(few, values)
+      ways.push(spans)
+    }
+    const searches = ways.map((spans, column) => this.#rows(spans, column, own))
+    return (
+      this.#beingPut(ways, values, own) ??
+      this.#among(atMost(Number.POSITIVE_INFINITY, inAll(LOOSE, searches))!, values)
+    )
   }
 
   /** Waits for who is about to put or change the opponent; throws 23P01 when nobody is. */
@@ -90,26 +101,28 @@ export class ExclusionRun {
   }
 
   /** For each key of the index, where the entries or rows lie among which all opponents are. */
-  #ways(row: Row, key: Key, values: Row): readonly (readonly Place[])[] {
+  *#ways(row: Row, key: Key, values: Row): Iterable<readonly Place[]> {
     const { terms, exclusion, space } = this.#index.writer
     if (terms === undefined) {
       this.#index.entry(row, key)
-      return [[prefixSpan(this.#index.bare)]]
+      yield [prefixSpan(this.#index.bare)]
+      return
     }
     const { settings } = this.#x.context
-    return terms.map((each, i) => {
+    for (const [i, each] of terms.entries()) {
       const search = each.search(exclusion![i]!.strategy, values[i]!, settings)
       // Many terms may be none, as in a text without trigrams: only the table has such rows.
-      if (search.kind === 'all' && each.manyTerms === true) return [prefixSpan(this.#table.prefix)]
-      return spansOf((space.prefix + columnByte(i)) as Key, search)
-    })
+      if (search.kind === 'all' && each.manyTerms === true) yield [prefixSpan(this.#table.prefix)]
+      else yield spansOf((space.prefix + columnByte(i)) as Key, search)
+    }
   }
 
   #beingPut(ways: readonly (readonly Span[])[], values: Row, own: Key | undefined): Opponent | undefined {
     const { txn } = this.#x
     const keys = new Set<Key>()
     const fewest = ways.reduce((a, b) => (b.length < a.length ? b : a))
-    for (const span of fewest) txn.eachOfOthers(span, (entry, value) => keys.add(this.#rowOf(entry, value)))
+    for (const span of fewest)
+      txn.eachOfOthers(span, (entry, value) => keys.add(this.#rowOf(entry, value, 0, value.length)))
     if (own !== undefined) keys.delete(own)
     for (const key of keys) {
       let found: Opponent | undefined
@@ -121,14 +134,8 @@ export class ExclusionRun {
     return undefined
   }
 
-  #present(ways: readonly (readonly Place[])[], values: Row, own: Key | undefined): Opponent | undefined {
-    const search = inAll(
-      LOOSE,
-      ways.map((spans, column) => this.#rows(spans, column, own)),
-    )
-    let step = search.next()
-    while (step.done !== true) step = search.next()
-    for (const key of step.value as readonly Key[]) {
+  #among(candidates: readonly Key[], values: Row): Opponent | undefined {
+    for (const key of candidates) {
       const stored = this.#x.txn.getNewest(key)
       const found = stored && this.#opposing(values, key, stored.buffer, stored.start)
       if (found !== undefined) return found
@@ -154,11 +161,13 @@ export class ExclusionRun {
       try {
         for (let page = scanner.next(size); page !== undefined; page = scanner.next(size)) {
           const { buffer, bytes, count } = page
+          // Cutting one string costs a fraction of making each.
+          const whole = buffer.latin1Slice(0, bytes)
           for (let o = 0; o < bytes; ) {
             const from = o + PAGE_HEADER_BYTES
             const at = from + buffer.readUInt32LE(o)
             o = at + buffer.readUInt32LE(o + 4)
-            keys.add(this.#rowOf(buffer.latin1Slice(from, at) as Key, buffer.subarray(at, o)))
+            keys.add(this.#rowOf(whole.slice(from, at) as Key, buffer, at, o))
           }
           size = Math.min(2 * size, LOOSE.pageRecords)
           yield count
@@ -186,12 +195,23 @@ export class ExclusionRun {
   }
 
   /** The row that an entry stands for: an ordered index has its key as the value, one of terms behind the term. A row is its own. */
-  #rowOf(entry: Key, value: Buffer): Key {
+  #rowOf(entry: Key, value: Buffer, start: number, end: number): Key {
     const { terms, space } = this.#index.writer
-    if (terms === undefined) return value.latin1Slice() as Key
+    if (terms === undefined) return value.latin1Slice(start, end) as Key
     if (entry.startsWith(this.#table.prefix)) return entry
-    return (this.#table.prefix + entry.slice(space.prefix.length + 1 + value[0]!)) as Key
+    return (this.#table.prefix + entry.slice(space.prefix.length + 1 + value[start]!)) as Key
   }
+}
+
+/** What a search finds; undefined when it reads more entries than that. */
+function atMost(entries: number, search: Searching<string>): readonly Key[] | undefined {
+  for (let read = 0; read <= entries; ) {
+    const { done, value } = search.next()
+    if (done === true) return value as readonly Key[]
+    read += value
+  }
+  search.return(undefined)
+  return undefined
 }
 
 /** Spans that hold every entry a search may find; more, where terms have to come together. */
