@@ -67,7 +67,7 @@ const NO_KEYS = new Int32Array(0)
  * Distinct non-NULL whole numbers to dense ones. Those from `#base` on index an array; the others are hashed: open addressing,
  * linear probing, at most half full. Whenever that half is reached, all move to a new array if they are close enough by now.
  */
-class NumberTable {
+export class NumberTable {
   size = 0
   #base = 0
   /** Numbers plus one. */

@@ -13,7 +13,7 @@ import { equalTimes, isOtherTime, type TimeTypes } from '../../types/datetime/eq
 import { OID } from '../../types/oids.ts'
 import type { Type } from '../../types/type.ts'
 import type { ArrayValue, Value } from '../../types/value.ts'
-import { sameHash } from '../hashing.ts'
+import { NumberTable, sameHash } from '../hashing.ts'
 import type { Execution } from '../operator.ts'
 import { domainRules } from './domain.ts'
 import { alone, bindCall, type Callable, type CallSite, callSite } from './functions.ts'
@@ -109,24 +109,30 @@ function isSteady(catalog: Catalog, e: Expression, inArray = false): boolean {
   return steady
 }
 
+const isWhole = (key: unknown): key is number => Number.isSafeInteger(key)
+
 /** An array's elements for look-ups by equality. */
 class ArraySet {
-  readonly #keys: Set<unknown>
+  /** A Set of many numbers takes far longer to fill, and nobody is served meanwhile. */
+  readonly #wholeKeys = new NumberTable(true)
+  readonly #keys = new Set<unknown>()
   readonly #hasNull: boolean
   readonly #hashKey: HashKey
   constructor({ elements }: ArrayValue, hashKey: HashKey) {
     this.#hashKey = hashKey
-    this.#keys = new Set()
     let hasNull = false
     for (const element of elements) {
+      const key = element === null ? null : hashKey(element)
       if (element === null) hasNull = true
-      else this.#keys.add(hashKey(element))
+      else if (isWhole(key)) this.#wholeKeys.add(key)
+      else this.#keys.add(key)
     }
     this.#hasNull = hasNull
   }
   test(left: Value, all: boolean): boolean | null {
     if (left === null) return null
-    if (this.#keys.has(this.#hashKey(left))) return !all
+    const key = this.#hashKey(left)
+    if (isWhole(key) ? this.#wholeKeys.find(key) >= 0 : this.#keys.has(key)) return !all
     return this.#hasNull ? null : all
   }
 }
