@@ -250,6 +250,7 @@ test('a file that Windows-1252 would garble is refused', async () => {
   await expect(holding('Wroc\xb3aw')).rejects.toThrow('--encoding windows-1250')
   await expect(holding('M\x9fller')).rejects.toThrow('macintosh')
   expect((await holding('m\xb3pro \x8akoda')).rows).toEqual(['("m³pro Škoda",1)'])
+  expect((await holding('Nm\xb3pro')).rows).toEqual(['(Nm³pro,1)'])
   await expect(load(Buffer.from('fffe000061000000', 'hex'))).rejects.toThrow('UTF-32')
 })
 

@@ -57,7 +57,7 @@ export async function utf16Of(path: string): Promise<Encoding | undefined> {
 }
 
 /** What Windows-1252 makes of other Latin sets' letters: Wroc³aw, D¹browa, MŸller, cafŽ. */
-const SIGN_IN_WORD = /[A-Za-z](?<!\b[cdk]?m)[\xb3\xb9][a-z]{2}|[a-z][\x8a\x8e\x9f]|[A-Z][\x8a\x8e\x9f][a-z]/
+const SIGN_IN_WORD = /[A-Za-z](?<!\b[cdkmNS]?m)[\xb3\xb9][a-z]{2}|[a-z][\x8a\x8e\x9f]|[A-Z][\x8a\x8e\x9f][a-z]/
 
 /** In languages of the West most letters are ASCII: others have whole words without. */
 function requireWestern(path: string, head: Buffer): void {
