@@ -254,6 +254,23 @@ export async function reachOf(
 export const lastMoment = async (archive: string, store: string): Promise<Timestamp | undefined> =>
   (await outerFrame(await filesOf(archive, store), 'last'))?.upTo
 
+/** Whether a store's timestamps did not tell the time somewhere between these two. Damaged frames say nothing. */
+export async function hadWrongClock(
+  archive: string,
+  store: string,
+  after: Timestamp,
+  upTo: Timestamp,
+): Promise<boolean> {
+  for (const file of await allFiles(archive)) {
+    if (file.store !== store || (await beginningOf(file.path)) >= upTo) continue
+    for await (const frame of framesOf(file.path)) {
+      if (frame instanceof BackupError || frame.timing?.clocks !== 'differ') continue
+      if (frame.after < upTo && (frame.upTo ?? frame.after) > after) return true
+    }
+  }
+  return false
+}
+
 /** Milliseconds since 1970. */
 export interface Period {
   readonly fromMs: number

@@ -30,8 +30,16 @@ interface Stretch {
   readonly timing: Timing | undefined
 }
 
+/** Whether another node, whose clock was seen to be wrong, has given timestamps between these two. */
+export type Doubt = (after: Timestamp, upTo: Timestamp) => Promise<boolean>
+
 /** `frames`: all changes after the backup. `time`: milliseconds since 1970. */
-export async function locate(frames: AsyncIterable<Frame>, base: Base, time: number): Promise<Timestamp> {
+export async function locate(
+  frames: AsyncIterable<Frame>,
+  base: Base,
+  time: number,
+  isInDoubt: Doubt = () => Promise.resolve(false),
+): Promise<Timestamp> {
   let found: Stretch | undefined
   let last: Stretch | undefined
   let hasJumped = false
@@ -44,6 +52,8 @@ export async function locate(frames: AsyncIterable<Frame>, base: Base, time: num
       if (!hasJumped) break
     }
   }
+  // What a node that leads again has caught up with was not dated by its own clock.
+  if (found?.timing?.sinceMs === 0 && (await isInDoubt(found.after, found.upTo))) found = { ...found, isOnTime: false }
   if (found !== undefined) return timestamp(Math.max(base.upTo, within(found, time)))
   if (last === undefined)
     throw new BackupError(

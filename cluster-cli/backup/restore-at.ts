@@ -14,8 +14,8 @@ import { millisecondsOf, systemClock } from '../../storage/keys/clock.ts'
 import { finishCommits } from '../../storage/kv/cuts.ts'
 import { restoreFormer } from '../../storage/kv/former-state.ts'
 import { type Archive, BackupError, LostFileError } from './archive.ts'
-import { changesAfter, type Frame, followedPeriod, type Period, reachOf } from './changes.ts'
-import { type Base, locate } from './locate.ts'
+import { changesAfter, type Frame, followedPeriod, hadWrongClock, type Period, reachOf } from './changes.ts'
+import { type Base, type Doubt, locate } from './locate.ts'
 import { readMoment, showTime } from './moment.ts'
 import { type Checked, restoreBackup } from './restore.ts'
 import { byName, type Listed, ofMixedFolder, readSources, type Sources, showSource } from './sources.ts'
@@ -83,6 +83,7 @@ async function wayTo(archive: Archive, among: Sources, time: number): Promise<Ba
         changesAfter(archive.folder, store, after, timestamp(Number.MAX_SAFE_INTEGER)),
         base,
         time,
+        doubtAmong(archive, among, store),
       )
       if (until === base.upTo && (await reachOf(archive.folder, store, after, until)) < until)
         throw new BackupError(`the changes end within the backup ${name}. That backup alone: restore -b ${name}`)
@@ -94,6 +95,16 @@ async function wayTo(archive: Archive, among: Sources, time: number): Promise<Ba
   }
   throw refusal
 }
+
+/** By the changes of the other nodes of this store's cluster. */
+const doubtAmong =
+  (archive: Archive, { sources }: Sources, store: string): Doubt =>
+  async (after, upTo) => {
+    const source = sources.find((each) => each.some(({ backup }) => backup.store === store))!
+    for (const other of new Set(source.map(({ backup }) => backup.store)))
+      if (other !== store && (await hadWrongClock(archive.folder, other, after, upTo))) return true
+    return false
+  }
 
 /** One of each store, newest first; at least one. */
 function* newestBefore(archive: Archive, { sources, unreadable }: Sources, time: number): Generator<Base> {

@@ -1,6 +1,9 @@
 /** Which commits a time includes when a clock has jumped. Times are seconds after an arbitrary start. */
-import { expect, test } from 'vitest'
-import type { Frame } from '../../cluster-cli/backup/changes.ts'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { ChangeWriter, changesAfter, type Frame, hadWrongClock } from '../../cluster-cli/backup/changes.ts'
 import { locate } from '../../cluster-cli/backup/locate.ts'
 import type { Timing } from '../../cluster-cli/backup/timing.ts'
 import { endOfMillisecond } from '../../storage/keys/clock.ts'
@@ -46,4 +49,30 @@ test('the time at which the changes end has all of them', async () => {
   expect(await at(60, [60, 'agree', 59, 60])).toBe(stamp(60))
   expect(await at(60, [900, 'differ', 59, 60])).toBe(stamp(900))
   await expect(at(61, [60, 'agree', 59, 60])).rejects.toThrow('later than the last change')
+})
+
+test.each(['agree', 'differ'] as const)('a node leads again after one whose clocks %s', async (clocks) => {
+  const folder = await mkdtemp(join(tmpdir(), 'alopex-locate-'))
+  onTestFinished(() => rm(folder, { recursive: true }))
+  const keep = async (store: string, after: number, upTo: number, timing: Timing) => {
+    const piece = Buffer.alloc(16)
+    piece.writeDoubleLE(stamp(after), 0)
+    piece.writeDoubleLE(stamp(upTo), 8)
+    const writer = new ChangeWriter(folder, store)
+    await writer.add(piece, timing)
+    await writer.close()
+  }
+  await keep('first', 0, 10, { clocks: 'agree', sinceMs: 0, seenMs: time(10) })
+  await keep('second', 11, 12, { clocks, sinceMs: 0, seenMs: time(40) })
+  await keep('first', 10, 60, { clocks: 'agree', sinceMs: 0, seenMs: time(60) })
+  const located = (seconds: number) =>
+    locate(
+      changesAfter(folder, 'first', stamp(0), stamp(60)),
+      { name: 'b', store: 'first', after: stamp(0), upTo: stamp(0) },
+      time(seconds),
+      (after, upTo) => hadWrongClock(folder, 'second', after, upTo),
+    )
+  expect(await located(5)).toBe(stamp(5))
+  if (clocks === 'agree') expect(await located(20)).toBe(stamp(20))
+  else await expect(located(20)).rejects.toThrow('was away or behind')
 })
