@@ -299,3 +299,12 @@ describe('a calibration', () => {
     graph.close()
   })
 })
+
+test('a quantized graph that has outgrown what it measured takes as many candidates as a new one', () => {
+  const calibration = new Calibration()
+  expect(calibration.effortFor(0.95, 10, 1, 12_000, true)).toBe(10_000)
+  calibration.restore([{ share: 1, depth: 10, effort: 40, recall: 1, error: 0 }])
+  calibration.slots = 1000
+  expect(calibration.effortFor(0.95, 10, 1, 1500, true)).toBeLessThanOrEqual(40)
+  expect(calibration.effortFor(0.95, 10, 1, 12_000, true)).toBe(10_000)
+})

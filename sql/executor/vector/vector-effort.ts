@@ -27,8 +27,6 @@ const UNLIMITED = 200
 const AT_A_TIME = { least: 10, room: 2.5 }
 /** Of what a search may miss, the part for one with a filter: what is left lies further apart (100,000 words, 50 and 10 % matching). */
 const FILTERED = 0.8
-/** Candidates of a quantized graph until it has measured itself: its codes may say next to nothing of the distances. */
-const UNMEASURED = 10_000
 
 /** `rows` are wanted out of a share of all entries: by a graph that gives those alone (`allowed`), or by asking each candidate. */
 export function chooseEffort(
@@ -39,7 +37,7 @@ export function chooseEffort(
   allowed: boolean,
 ): Effort {
   const { spec } = index
-  const { entries, calibration } = index.status
+  const { entries } = index.status
   const { minRecall } = settings
   const wanted = Number.isFinite(rows) ? rows : UNLIMITED
   const depth = Math.ceil(allowed ? wanted : wanted / Math.max(share, 0.001))
@@ -60,8 +58,6 @@ export function chooseEffort(
   }
   const recall = share < 1 ? 1 - (1 - minRecall) * FILTERED : minRecall
   const effort = index.effortFor(recall, depth, allowed ? share : 1)
-  const least = spec.quantization !== 'none' && calibration.length === 0 ? Math.min(entries, UNMEASURED) : 0
-  if (least > effort) return chosen(least, 'recall not measured yet', false, WALKED)
   return chosen(effort, `recall ${minRecall}`, false, WALKED)
 }
 

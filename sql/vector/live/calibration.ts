@@ -44,6 +44,8 @@ const SLOTS_MIN = 200
 export const WALKED = 20
 /** What was measured says nothing of a graph that is so many times as large. */
 export const OUTGROWN = 2
+/** Candidates of a quantized graph until it has measured itself: its codes may say next to nothing of the distances. */
+const UNMEASURED = 10_000
 /** Before anything was measured, at least: as in 100,000 word vectors. */
 const ASSUMED: readonly CalibrationRow[] = [
   { share: 1, depth: NEAR, effort: 60, recall: 0.9, error: 0 },
@@ -125,7 +127,7 @@ export class Calibration {
   }
 
   /** The least effort that was measured to find `recall` of `limit` rows; all slots when nothing less is sure. */
-  effortFor(recall: number, limit: number, share: number, slots: number): number {
+  effortFor(recall: number, limit: number, share: number, slots: number, isQuantized = false): number {
     if (recall >= 1) return Math.max(limit, slots)
     // Rows of the share next below what is asked: rarer rows are harder to find.
     const curves = this.#curves.find((each) => each.share <= share) ?? this.#curves.at(-1)!
@@ -136,8 +138,8 @@ export class Calibration {
     const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? most, most)
     // After a build or a load nothing is known yet, and whoever tries an index does so just then.
     const isUnknown = this.#table.length === 0 || (this.slots > 0 && slots > this.slots * OUTGROWN)
-    const careful = isUnknown ? Math.min(slots / WALKED, most) : 0
-    return Math.ceil(Math.max(limit, stored, asked ?? 0, careful))
+    const careful = Math.max(Math.min(slots / WALKED, most), isQuantized ? Math.min(slots, UNMEASURED) : 0)
+    return Math.ceil(Math.max(limit, stored, asked ?? 0, isUnknown ? careful : 0))
   }
 }
 

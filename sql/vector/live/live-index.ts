@@ -720,7 +720,7 @@ export class LiveIndex implements VectorIndex {
   }
 
   effortFor(recall: number, limit: number, share: number): number {
-    return this.#calibration.effortFor(recall, limit, share, this.#slots.graph.slots)
+    return this.#calibration.effortFor(recall, limit, share, this.#slots.graph.slots, this.spec.quantization !== 'none')
   }
 
   get status(): VectorIndexStatus {

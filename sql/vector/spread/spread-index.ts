@@ -38,7 +38,8 @@ export class SpreadIndex extends EntriesIndex {
     const measured = parts.filter(({ entries }) => entries >= FEW_ENTRIES).flatMap((part) => this.#calibrationsOf(part))
     // Parts and tenants that are too small for a graph are read whole.
     if (measured.length === 0) return super.effortFor(recall, limit, share)
-    return Math.max(...measured.map((calibration) => calibration.effortFor(recall, limit, share, slots)))
+    const isQuantized = this.spec.quantization !== 'none'
+    return Math.max(...measured.map((each) => each.effortFor(recall, limit, share, slots, isQuantized)))
   }
 
   #calibrationsOf(part: PartStatus): readonly Calibration[] {
