@@ -188,6 +188,10 @@ function shapeOf(x: unknown): number {
   if (typeof x === 'string') return textShape(x)
   if (typeof x === 'number') return Number.isInteger(x) ? x | 0 : 3
   if (typeof x !== 'object' || x === null) return x === true ? 1 : 2
+  const e = x as Partial<Expression>
+  // Half of all nodes are these, and an entry costs more than looking at them again.
+  if (e.kind === 'var') return mix(shapeOf(e.relation), shapeOf(e.column))
+  if (e.kind === 'column') return shapeOf(e.index)
   passNode()
   const known = shapes.get(x)
   if (known !== undefined) return known

@@ -9,9 +9,14 @@ import { forEachChild, nodesOf, some } from '../plan/walk.ts'
 import { OID } from '../types/oids.ts'
 import type { Level } from './level.ts'
 
+/** An entry costs more than looking at a leaf again. */
 const known = new WeakMap<Expression, ReadonlySet<number>>()
+const NO_RELATIONS: ReadonlySet<number> = new Set()
+const ONE_RELATION: ReadonlySet<number>[] = []
 /** The relations of this level that an expression reads, inside subqueries too. */
 export function relationsIn(e: Expression): ReadonlySet<number> {
+  if (e.kind === 'const' || e.kind === 'param') return NO_RELATIONS
+  if (e.kind === 'var') return e.level === 0 ? (ONE_RELATION[e.relation] ??= new Set([e.relation])) : NO_RELATIONS
   let found = known.get(e)
   if (found === undefined) {
     const into = new Set<number>()
