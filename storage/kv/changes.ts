@@ -46,11 +46,14 @@ interface Hold {
   readonly key: Key
   readonly at: Timestamp
   readonly limit: number
+  /** By this node's clocks. */
+  readonly isOver: boolean
 }
 
 /**
  * Which versions must stay for the sake of copies: those newer than what the copy has. They outlive the process. A copy that is
  * beyond its limit has commits that this store has not: an older state of the data folder was put back.
+ * Versions stay until a hold that is over has been removed: another node, or this one after a start, may have another clock.
  *
  *     /system/hold/<name> -> f64 at, f64 when it was renewed, f64 limit (not from earlier releases)
  */
@@ -60,6 +63,8 @@ export class Holds {
   readonly #clock: Clock
   /** When each hold ends, by the steady clock: a jump of the wall clock neither ends nor revives one. */
   readonly #ends = new Map<Key, { readonly renewed: number; readonly end: number }>()
+  /** Those on their way into the store. */
+  #renewals = 0
 
   constructor(engine: Engine, range: Range, clock: Clock) {
     this.#engine = engine
@@ -79,8 +84,17 @@ export class Holds {
   }
 
   of(name: string): Hold | undefined {
-    for (const hold of this.#present()) if (hold.key === holdKey(name)) return hold
+    for (const hold of this.#present()) if (hold.key === holdKey(name) && !hold.isOver) return hold
     return undefined
+  }
+
+  removeEnded(batch: Batch): void {
+    if (this.#renewals > 0) return
+    for (const { key, isOver } of this.#present()) {
+      if (!isOver) continue
+      batch.deleteRaw('state', key)
+      batch.makesRoom = true
+    }
   }
 
   /** Resolves when it holds. */
@@ -90,7 +104,8 @@ export class Holds {
     value.writeDoubleLE(this.#clock.now(), 8)
     const limit = endOfMillisecond(millisecondsOf(this.#range.nextMoment()) + AHEAD_MS)
     value.writeDoubleLE(Math.max(limit, at), 16)
-    return new Promise((resolve, reject) => {
+    this.#renewals++
+    return new Promise<void>((resolve, reject) => {
       this.#range.write(
         (batch) => {
           batch.putRaw('state', holdKey(name), value)
@@ -102,7 +117,7 @@ export class Holds {
           resolve()
         },
       )
-    })
+    }).finally(() => this.#renewals--)
   }
 
   *#present(): Generator<Hold> {
@@ -115,7 +130,7 @@ export class Holds {
         this.#ends.set(key, known)
       }
       const limit = value.length > 16 ? value.readDoubleLE(16) : Number.POSITIVE_INFINITY
-      if (performance.now() < known.end) yield { key, at: timestamp(value.readDoubleLE(0)), limit }
+      yield { key, at: timestamp(value.readDoubleLE(0)), limit, isOver: performance.now() >= known.end }
     }
   }
 }

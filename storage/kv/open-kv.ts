@@ -120,6 +120,7 @@ export class LocalKv implements Kv {
     const oldest = (): Timestamp => this.#holds.atMost(Math.min(this.watermark(), others()) as Timestamp)
     this.vacuum = new Vacuum(engine, range, clock, oldest, backgroundFailed)
     this.vacuum.hasToWait = (span) => cuts.isAway(span) || [...this.#active].some((txn) => txn.hasWrittenIn(span))
+    this.vacuum.release = (batch) => this.#holds.removeEnded(batch)
     if (options.readOnly === true) this.vacuum.close()
   }
 

@@ -98,6 +98,8 @@ export class Vacuum {
    * stay for ever. A range without a leader would have the whole batch refused.
    */
   hasToWait: (span: KeySpan) => boolean = () => false
+  /** Removes what keeps the watermark down without a reason. */
+  release: (batch: Batch) => void = () => {}
 
   /** `failed` hears of an error that background work met. */
   constructor(engine: Engine, range: Range, clock: Clock, watermark: () => Timestamp, failed: (error: Error) => void) {
@@ -188,6 +190,7 @@ export class Vacuum {
     this.#range.write(
       (batch) => {
         const sweptUpTo = this.#sweep?.watermark ?? watermark
+        this.release(batch)
         removed = this.#removeSpans(batch, watermark)
         try {
           this.#queue.collect(this.#engine, batch, watermark, SLICE_KEYS)
@@ -320,6 +323,9 @@ export class Vacuum {
    */
   async collect(spans: readonly KeySpan[], told?: (reached: Key, removed: number) => void): Promise<number> {
     let removed = 0
+    await this.#write(this.release).catch((error) => {
+      if (!isAway(error)) throw error
+    })
     await this.#removeDueSpans()
     for (const { from, to } of spans) {
       removed += await this.#takeOver({ from, to })

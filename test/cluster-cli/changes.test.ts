@@ -207,6 +207,25 @@ test('a copy goes on with its own store, but not with an older state of it', asy
   expect(await (await open(older)).readChanges('copy', upTo)).toBeUndefined()
 })
 
+test('a hold that one clock has ended does not come back under another', async () => {
+  const engine = openMemoryEngine()
+  const open = (aheadMs: number) =>
+    openKv(engine, { clock: { ...systemClock, now: () => Date.now() + aheadMs }, openLog: openLocalLog(engine) })
+  const first = await open(0)
+  const { after } = (await first.readChanges('copy', undefined))!
+  await first.close()
+  const second = await open(0)
+  await second.collectGarbage()
+  expect(await second.readChanges('copy', after)).toBeDefined()
+  await second.close()
+  const ahead = await open(7_200_000)
+  await ahead.collectGarbage()
+  await ahead.close()
+  const again = await open(0)
+  onTestFinished(() => again.close())
+  expect(await again.readChanges('copy', after)).toBeUndefined()
+})
+
 test('verify tells of changes behind a missing file', async () => {
   const paths = [await keep([1, 2, 'a']), await keep([2, 3, 'b']), await keep([3, 4, 'c'])]
   const backups = new Archive(archive)
