@@ -29,7 +29,7 @@ import { followedPeriod } from './backup/changes.ts'
 import { keepNewest } from './backup/keep.ts'
 import { showTime } from './backup/moment.ts'
 import { restoreBackup, verifyBackup } from './backup/restore.ts'
-import { byName, ofMixedFolder, readSources, showSource } from './backup/sources.ts'
+import { byName, ofMixedFolder, ofWrongDate, readSources, showSource } from './backup/sources.ts'
 import { takeBackup } from './backup/take.ts'
 import { addSharding } from './distributed/sharding.ts'
 import { verifyLedger } from './ledger.ts'
@@ -133,7 +133,7 @@ function commands(): Command {
       const before = await archive.names()
       const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
-      await warnIfMixed(archive, taken.name)
+      await warnOfFolder(archive, taken.name)
       if (taken.mayLackCommits)
         warn(`${ofLacking(taken.name)}${server.keep === undefined ? '' : '. Older backups stay'}`)
       else if (server.keep !== undefined) {
@@ -194,7 +194,7 @@ function commands(): Command {
         return
       }
       const chosen = await archive.read(options.backup)
-      if (options.backup === undefined) await warnIfMixed(archive, chosen.name)
+      if (options.backup === undefined) await warnOfFolder(archive, chosen.name)
       if (chosen.backup.mayLackCommits === true)
         warn(`${ofLacking(chosen.name)}. An older one may have more: list, and -b`)
       const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
@@ -359,9 +359,9 @@ const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${li
 const ofLacking = (name: string): string =>
   `backup ${name} may lack commits: it is of a replica that could not catch up with its primary`
 
-async function warnIfMixed(archive: Archive, name: string): Promise<void> {
-  const mixed = await ofMixedFolder(archive, name)
-  if (mixed !== undefined) warn(mixed)
+async function warnOfFolder(archive: Archive, name: string): Promise<void> {
+  for (const line of [await ofMixedFolder(archive, name), await ofWrongDate(archive)])
+    if (line !== undefined) warn(line)
 }
 
 async function warnOfLaterChanges(archive: Archive, name: string): Promise<void> {

@@ -6,7 +6,7 @@ import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
 import type { Archive } from './archive.ts'
 import { forgetChanges, lastMoment } from './changes.ts'
-import { type Listed, readSources } from './sources.ts'
+import { inTrueOrder, type Listed, readSources } from './sources.ts'
 
 /** So far the changes of a running `backup --follow` may be behind. */
 const LAG_MS = 60_000
@@ -23,8 +23,7 @@ export async function keepNewest(
   warn: (line: string) => void,
 ): Promise<number> {
   const { sources, unreadable } = await readSources(archive)
-  const own = sources.find((source) => source.some((each) => each.name === name)) ?? []
-  // Names go by a clock, which may have been set back.
+  const own = inTrueOrder(sources.find((source) => source.some((each) => each.name === name)) ?? [])
   const others = own.filter((each) => before.includes(each.name) && each.name !== name)
   const older = others.slice(0, Math.max(0, others.length - (count - 1)))
   const kept = own.filter((each) => !older.includes(each))

@@ -50,7 +50,26 @@ export async function ofMixedFolder(archive: Archive, name: string): Promise<str
   return `backup ${name} is of ${showSource(own)}; ${archive.folder} also holds backups of ${others.map(showSource).join(', ')}`
 }
 
+/** A warning, where the last backup by its name is not that of its source's latest commits. */
+export async function ofWrongDate(archive: Archive): Promise<string | undefined> {
+  const { sources } = await readSources(archive)
+  const last = sources.flat().sort(byName).at(-1)
+  if (last?.backup.after === undefined || last.backup.mayLackCommits === true) return undefined
+  const latest = inTrueOrder(sources.find((source) => source.includes(last))!).at(-1)!
+  if (latest === last) return undefined
+  return `backup ${last.name} passes for the newest, but ${latest.name} has later commits: a clock was wrong. To restore that one, name it with -b`
+}
+
 const areKin = (a: Backup, b: Backup): boolean =>
   a.store === b.store || (a.cluster !== undefined && a.cluster === b.cluster)
 
 export const byName = (a: Listed, b: Listed): number => (a.name < b.name ? -1 : 1)
+
+/**
+ * A source's backups, oldest first. Where one is dated ahead of the present, a clock was wrong or is; a store's timestamps never go
+ * back. Otherwise dates are better: an idle replica's timestamp may be behind its primary's.
+ */
+export const inTrueOrder = (source: readonly Listed[]): readonly Listed[] =>
+  source.some(({ backup }) => Date.parse(backup.taken) > Date.now())
+    ? source.toSorted((a, b) => (a.backup.after ?? 0) - (b.backup.after ?? 0))
+    : source

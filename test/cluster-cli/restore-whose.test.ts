@@ -11,7 +11,7 @@ import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { lastMoment } from '../../cluster-cli/backup/changes.ts'
 import { keepNewest } from '../../cluster-cli/backup/keep.ts'
 import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
-import { readSources } from '../../cluster-cli/backup/sources.ts'
+import { ofWrongDate, readSources } from '../../cluster-cli/backup/sources.ts'
 import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
@@ -159,6 +159,19 @@ test('two backups at once that keep one do not remove each other', PATIENT, asyn
   const [old, ...fresh] = [await take(), await take(), await take()]
   await Promise.all(fresh.map((name) => keepNewest(archive, name, [old], 1, expect.fail)))
   expect(await archive.names()).toEqual(fresh)
+})
+
+test('a backup that a wrong clock has dated ahead is warned of, and goes first', async () => {
+  const archive = new Archive(join(folder, 'ahead'))
+  const write = (year: number, after: number) =>
+    archive.write({ taken: new Date(year, 0).toISOString(), server: '', store: 'store', after, files: [] })
+  const ahead = await write(2090, 1)
+  mkdirSync(join(archive.folder, 'contents'))
+  expect(await ofWrongDate(archive)).toBeUndefined()
+  const [second, third] = [await write(2020, 2), await write(2021, 3)]
+  expect(await ofWrongDate(archive)).toContain(`${third} has later commits`)
+  await keepNewest(archive, third, [ahead, second], 2, expect.fail)
+  expect(await archive.names()).toEqual([second, third])
 })
 
 test('a restore is not laid over a store that has come meanwhile', PATIENT, async () => {
