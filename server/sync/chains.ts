@@ -7,8 +7,21 @@ import type { Values } from '../../replication/sync/values.ts'
 import type { Step } from './ledger.ts'
 import type { SyncedRow } from './row.ts'
 
+/** What tells a row's place in a chain. */
+export type Link = Pick<SyncedRow, 'table' | 'key' | 'current' | 'wanted'>
+
 /** For a row, those that cannot be applied without it. Keys are compared as texts, so some may be missing. */
-export type Waiters = ReadonlyMap<SyncedRow, readonly SyncedRow[]>
+export type Waiters<R = SyncedRow> = ReadonlyMap<R, readonly R[]>
+
+/** A longer value is hardly a key. */
+const LINKING_LENGTH_MAX = 300
+
+/** Small enough to be kept of all rows that wait. */
+export function linkOf({ table, key, current, wanted }: Link): Link {
+  const short = (values: Values | undefined) =>
+    values && new Map([...values].filter(([, value]) => value !== null && value.length <= LINKING_LENGTH_MAX))
+  return { table, key, current: short(current), wanted: short(wanted) }
+}
 
 /** Tables are known by their sync triggers. */
 interface ForeignKey {
@@ -31,15 +44,15 @@ const UNIQUE_KEYS = `SELECT t.oid AS trigger, ARRAY(SELECT attname::text FROM ge
   FROM pg_index JOIN pg_trigger t ON tgrelid = indrelid
   WHERE t.oid = ANY ($1) AND indisunique AND NOT indisprimary AND indexprs IS NULL AND indpred IS NULL`
 
-type Wait = readonly [row: SyncedRow, waiter: SyncedRow]
+type Wait<R> = readonly [row: R, waiter: R]
 
 /** Of the rows that foreign keys have kept out, and those that unique keys have. */
-export async function waitersAmong(
+export async function waitersAmong<R extends Link>(
   step: Step,
-  linked: readonly SyncedRow[],
-  colliding: readonly SyncedRow[] = [],
-): Promise<Waiters> {
-  const waiters = new Map<SyncedRow, SyncedRow[]>()
+  linked: readonly R[],
+  colliding: readonly R[] = [],
+): Promise<Waiters<R>> {
+  const waiters = new Map<R, R[]>()
   for (const [row, waiter] of [...(await byForeignKeys(step, linked)), ...(await byUniqueKeys(step, colliding))]) {
     if (!waiters.has(row)) waiters.set(row, [])
     waiters.get(row)!.push(waiter)
@@ -47,11 +60,11 @@ export async function waitersAmong(
   return waiters
 }
 
-const triggersOf = (rows: readonly SyncedRow[]): number[] => [...new Set(rows.map(({ table }) => table!.trigger))]
+const triggersOf = (rows: readonly Link[]): number[] => [...new Set(rows.map(({ table }) => table!.trigger))]
 
-async function byForeignKeys(step: Step, rows: readonly SyncedRow[]): Promise<readonly Wait[]> {
+async function byForeignKeys<R extends Link>(step: Step, rows: readonly R[]): Promise<readonly Wait<R>[]> {
   if (rows.length < 2) return []
-  const waits: Wait[] = []
+  const waits: Wait<R>[] = []
   const rowsOf = (trigger: number) => rows.filter(({ table }) => table!.trigger === trigger)
   for (const key of await step.sql.query<ForeignKey>(FOREIGN_KEYS, [triggersOf(rows)])) {
     // Another unique value may be held by a row that is not among these.
@@ -68,14 +81,14 @@ async function byForeignKeys(step: Step, rows: readonly SyncedRow[]): Promise<re
   return waits
 }
 
-async function byUniqueKeys(step: Step, rows: readonly SyncedRow[]): Promise<readonly Wait[]> {
+async function byUniqueKeys<R extends Link>(step: Step, rows: readonly R[]): Promise<readonly Wait<R>[]> {
   if (rows.length < 2) return []
   const keys = await step.sql.query<{ trigger: number; columns: string[] }>(UNIQUE_KEYS, [triggersOf(rows)])
   return keys.flatMap(({ trigger, columns }) => {
     const own = rows.filter(({ table }) => table!.trigger === trigger)
     const holders = new Map(own.map((row) => [row.current && textOf(row, columns), row]))
     holders.delete(undefined)
-    return own.flatMap((row): Wait[] => {
+    return own.flatMap((row): Wait<R>[] => {
       const { wanted } = row
       const holder = wanted && holders.get(textOf(row, columns, wanted))
       return holder === undefined || holder === row ? [] : [[holder, row]]
@@ -84,8 +97,8 @@ async function byUniqueKeys(step: Step, rows: readonly SyncedRow[]): Promise<rea
 }
 
 /** Each after all that it waits for. Those in or behind a circle are left out. */
-export function inOrder(waiters: Waiters): readonly SyncedRow[] {
-  const awaited = new Map<SyncedRow, number>()
+export function inOrder<R>(waiters: Waiters<R>): readonly R[] {
+  const awaited = new Map<R, number>()
   for (const row of [...waiters.values()].flat()) awaited.set(row, (awaited.get(row) ?? 0) + 1)
   const ordered = [...waiters.keys()].filter((row) => !awaited.has(row))
   for (const row of ordered)
@@ -98,7 +111,7 @@ export function inOrder(waiters: Waiters): readonly SyncedRow[] {
 
 /** undefined where one of the columns is NULL. */
 function textOf(
-  row: SyncedRow,
+  row: Link,
   columns: readonly string[],
   held: Values | undefined = row.current ?? row.wanted,
 ): string | undefined {

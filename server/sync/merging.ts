@@ -7,7 +7,7 @@ import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
 import { isRekeyed } from '../../replication/sync/key-changes.ts'
 import { Entries, idOf, OF_ROWS, overRows, type RowName } from './books.ts'
-import { inOrder, waitersAmong } from './chains.ts'
+import { inOrder, type Link, linkOf, waitersAmong } from './chains.ts'
 import { applyRow } from './key-changes.ts'
 import { untie } from './knots.ts'
 import { hasSchema, type Ledger, type Step } from './ledger.ts'
@@ -216,9 +216,29 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
     }
     if (stuck.length === left.length) return left.length
     // A chain that chains.ts does not see may come apart in one of the two directions.
-    left = stuck.reverse()
+    stuck.reverse()
+    left = stuck.length > KNOT_ROWS_MAX ? await chainsFirst(ledger, stuck) : stuck
   }
   return 0
+}
+
+/** A step sees only its own rows' chains. One that is longer is put in order beforehand. */
+async function chainsFirst(ledger: Ledger, names: readonly RowName[]): Promise<readonly RowName[]> {
+  const links = new Map<Link, RowName>()
+  for (let from = 0; from < names.length; from += STEP_ROWS) {
+    const read = await ledger.stepWithRows(async (step) => {
+      const some: [Link, RowName][] = []
+      for (const name of names.slice(from, from + STEP_ROWS)) {
+        const row = await SyncedRow.load(step, name)
+        if (row.table !== undefined) some.push([linkOf(row), name])
+      }
+      return some
+    })
+    for (const [link, name] of read) links.set(link, name)
+  }
+  const all = [...links.keys()]
+  const chained = inOrder(await ledger.step((step) => waitersAmong(step, all, all)))
+  return [...new Set([...chained.map((link) => links.get(link)!), ...names])]
 }
 
 /** Gives those that are still not applied. `leavesChains`: they are not tried as parts of a knot. */
