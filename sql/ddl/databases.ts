@@ -5,7 +5,7 @@
 
 import type { Node } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
-import { databaseSpan, readVarint, sequenceKey } from '../../storage/keys/map.ts'
+import { databaseSpan, type KeySpan, readVarint, sequenceKey } from '../../storage/keys/map.ts'
 import { PAGE_HEADER_BYTES } from '../../storage/kv/kv.ts'
 import { inDatabase, namesRows, relationSpan } from '../access/keys.ts'
 import { holdsTerms } from '../access/methods/methods.ts'
@@ -202,7 +202,8 @@ export function registerDatabases(): void {
     const txn = session.transaction.ensure()
     session.server.catalogs.copyDatabase(txn, template.oid, row.oid)
     copySequences(ddl, template.oid, row.oid)
-    await copyRows(ddl, template.oid, row.oid)
+    for (const span of session.kv.withoutAbandoned([databaseSpan(template.oid)], session.kv.now()))
+      await copyRows(ddl, span, template.oid, row.oid)
     editor.put('database', row)
     return 'CREATE DATABASE'
   })
@@ -309,10 +310,9 @@ const meaningOf = (locale: DatabaseRow['locale']): string =>
     : `${locale.provider} ${locale.name.toLowerCase().replace(/\.utf-?8/, '')}`
 
 /** Rows and index entries under the other database's number, also where an entry names its row; storage ids stay the same. */
-async function copyRows(ddl: Ddl, from: Oid, to: Oid): Promise<void> {
+async function copyRows(ddl: Ddl, span: KeySpan, from: Oid, to: Oid): Promise<void> {
   const { session } = ddl
   const txn = session.transaction.ensure()
-  const span = databaseSpan(from)
   // As new as the descriptors: the sessions that were waited for may have written since this statement began.
   const scanner = txn.scanNewest(span)
   // Two subscribers would share one slot.

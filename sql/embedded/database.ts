@@ -277,6 +277,8 @@ class Node implements EmbeddedDatabase, Server {
     this.catalogs = catalogs
     this.#settings = settings
     this.#options = options
+    // No table has fewer copies than one: so the room for new tables is left out.
+    kv.tableSpans = () => this.extents(1)
     this.backups = new Backups(kv, options.backups)
     // A primary that is deposed calls itself a replica before its database is closed.
     const isOfReplica = options.cluster?.isReplica === true

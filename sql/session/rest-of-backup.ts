@@ -27,6 +27,7 @@ const PAGE_ROWS = 4096
 const PATIENCE_MS = 15_000
 
 export class RestOfBackup {
+  readonly #kv: Kv
   readonly #txn: Txn
   #spans: Span[] = []
   #scanner: Scanner | undefined
@@ -38,12 +39,13 @@ export class RestOfBackup {
 
   /** It holds the newest snapshot from now on. */
   constructor(kv: Kv) {
+    this.#kv = kv
     this.#txn = kv.begin({ isolation: 'repeatable-read', readOnly: true, pid: 0, lockTimeoutMs: () => 0 })
     this.#txn.beginStatement()
   }
 
   begin(spans: readonly Span[]): void {
-    this.#spans = [...spans]
+    this.#spans = [...this.#kv.withoutAbandoned(spans, this.#txn.snapshot)]
     this.#add(Buffer.from(JSON.stringify({ at: this.#txn.snapshot, spans } satisfies RestHead)))
   }
 

@@ -14,6 +14,7 @@ import { type Clock, endOfMillisecond, millisecondsOf } from '../keys/clock.ts'
 import {
   indexPrefixLength,
   type KeySpan,
+  overlap,
   prefixSpan,
   sequenceSpan,
   systemKey,
@@ -156,6 +157,8 @@ export class ChangeReader {
   readonly #range: Range
   readonly #holds: Holds
   readonly #name: string
+  /** What has to be read for the changes after a moment. */
+  readonly #spansSince: (after: Timestamp) => readonly KeySpan[]
   readonly #unfollow: readonly (() => void)[]
   /** Everything up to there has been given. */
   after: Timestamp
@@ -174,7 +177,15 @@ export class ChangeReader {
   /** Unversioned state as it was in the last stretch, and whether it was the same in the one before. */
   #told = new Map<Key, { readonly value: Buffer; readonly isRepeated: boolean }>()
 
-  constructor(engine: Engine, range: Range, holds: Holds, name: string, after: Timestamp) {
+  constructor(
+    engine: Engine,
+    range: Range,
+    holds: Holds,
+    name: string,
+    after: Timestamp,
+    spansSince: (after: Timestamp) => readonly KeySpan[],
+  ) {
+    this.#spansSince = spansSince
     this.#engine = engine
     this.#range = range
     this.#holds = holds
@@ -282,7 +293,7 @@ export class ChangeReader {
       return
     }
     const batch = this.#engine.createBatch()
-    for await (const _ of versionsAfter(this.#engine, this.after, upTo, batch)) {
+    for await (const _ of versionsAfter(this.#engine, this.#spansSince(this.after), this.after, upTo, batch)) {
       yield { batch: Buffer.from(batch.serialize()), upTo: undefined }
       batch.clear()
     }
@@ -322,9 +333,15 @@ export class ChangeReader {
 }
 
 /** Puts versions newer than `after` into the batch, and yields when it is to be emptied. */
-async function* versionsAfter(engine: Engine, after: Timestamp, at: Timestamp, batch: Batch): AsyncGenerator<void> {
+async function* versionsAfter(
+  engine: Engine,
+  spans: readonly KeySpan[],
+  after: Timestamp,
+  at: Timestamp,
+  batch: Batch,
+): AsyncGenerator<void> {
   let pages = 0
-  for (const span of changedSpans(engine, after, at)) {
+  for (const span of changedSpans(engine, spans, after, at)) {
     const scanner = engine.scan({ ...span, at, versions: true })
     try {
       for (let page = scanner.next(PAGE_ROWS); page !== undefined; page = scanner.next(PAGE_ROWS)) {
@@ -345,12 +362,12 @@ async function* versionsAfter(engine: Engine, after: Timestamp, at: Timestamp, b
 }
 
 /** Leaps from index to index, over those that have not changed. */
-function* changedSpans(engine: Engine, after: Timestamp, at: Timestamp): Generator<KeySpan> {
-  for (const { from, to } of VERSIONED_SPANS)
-    for (let next = from; ; ) {
+function* changedSpans(engine: Engine, spans: readonly KeySpan[], after: Timestamp, at: Timestamp): Generator<KeySpan> {
+  for (const { from, to } of spans)
+    for (let next = from; next < to; ) {
       const first = firstKey(engine, { from: next, to }, at)
       if (first === undefined) break
-      const span = prefixSpan(first.slice(0, indexPrefixLength(first)) as Key)
+      const span = overlap({ from, to }, prefixSpan(first.slice(0, indexPrefixLength(first)) as Key))
       if (engine.changedSince(span.from, span.to, after)) yield span
       next = span.to
     }

@@ -173,6 +173,10 @@ export interface Kv {
   isLosingRows: boolean
   /** Garbage collection spares what the oldest snapshot of other nodes sees, too; Infinity: there is none. */
   oldestElsewhere: () => number
+  /** Where tables and indexes lie now. Only the catalog knows: until it says, they may lie anywhere. */
+  tableSpans: () => readonly Span[]
+  /** For reading across tables, as they were from `since` on: without ranges that are out of reach and have none (abandoned.ts). */
+  withoutAbandoned(spans: readonly Span[], since: Timestamp): readonly Span[]
   /** While there are some. */
   otherThreads: OtherThreads | undefined
   /** Whether anyone holds or awaits a lock that a reader would have to wait for, or `isLosingRows`. */

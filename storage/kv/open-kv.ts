@@ -7,7 +7,7 @@ import { rowTimestamp } from '../engine/page.ts'
 import { type Key, key, rangeId, type Timestamp, type TxnId, txnId } from '../keys/brand.ts'
 import type { Clock } from '../keys/clock.ts'
 import { invariant } from '../keys/invariant.ts'
-import { GARBAGE_MARK, VERSIONED_SPANS } from '../keys/map.ts'
+import { GARBAGE_MARK, TABLES, VERSIONED_SPANS } from '../keys/map.ts'
 import { printKey } from '../keys/print.ts'
 import { Dependencies } from '../mvcc/dependencies.ts'
 import { STRENGTH_NUMBER, TABLE_MODE_NUMBER } from '../mvcc/lock-modes.ts'
@@ -21,6 +21,7 @@ import type { Follower } from '../range/feed.ts'
 import type { OpenLog } from '../range/log.ts'
 import { kvError, openRange, type Range } from '../range/range.ts'
 import { lastTryOf } from '../range/retries.ts'
+import { withoutAbandoned } from './abandoned.ts'
 import { ChangeReader, Holds } from './changes.ts'
 import { hasDirectory, LocalCuts } from './cuts.ts'
 import { enterDraft } from './enter.ts'
@@ -96,6 +97,7 @@ export class LocalKv implements Kv {
   /** Owners of session-level locks by process id, and how often each lock was taken. */
   readonly #sessions = new Map<number, { readonly owner: LockOwner; readonly counts: Map<string, number> }>()
   oldestElsewhere = unlimited
+  tableSpans = (): readonly Span[] => [TABLES]
   isLosingRows = false
   otherThreads: OtherThreads | undefined
   /** What was visible when a lock was last given up that writers of a table have to wait for. */
@@ -461,7 +463,12 @@ export class LocalKv implements Kv {
     if (after !== undefined && (held === undefined || after < held.at || after > held.limit)) return undefined
     const from = after ?? this.range.visible
     await this.#holds.renew(name, from)
-    return new ChangeReader(this.engine, this.range, this.#holds, name, from)
+    const spansSince = (since: Timestamp) => this.withoutAbandoned(VERSIONED_SPANS, since)
+    return new ChangeReader(this.engine, this.range, this.#holds, name, from, spansSince)
+  }
+
+  withoutAbandoned(spans: readonly Span[], since: Timestamp): readonly Span[] {
+    return withoutAbandoned(this.engine, this.cuts.ranges(), this.tableSpans, spans, since)
   }
 
   holdChanges(name: string, after: Timestamp): Promise<void> {
@@ -472,7 +479,7 @@ export class LocalKv implements Kv {
     return this.vacuum.cleanings
   }
   collectGarbage(span?: Span, told?: (reached: Key, removed: number) => void): Promise<number> {
-    return this.vacuum.collect(span === undefined ? VERSIONED_SPANS : [span], told)
+    return this.vacuum.collect(span === undefined ? this.withoutAbandoned(VERSIONED_SPANS, this.now()) : [span], told)
   }
 
   approximateBytes(span: Span): number {
