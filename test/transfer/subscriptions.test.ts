@@ -432,19 +432,94 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await untilAnswer(here, 'select n from retired union all table swapped order by n', [[0], [1], [2], [3]])
   })
 
-  test('leaves such a table to the subscription that has it', async () => {
+  test.each([
+    ['in the same words', 'dbname=postgres'],
+    ['in other words', 'dbname = postgres application_name=second'],
+  ])('leaves such a table to the subscription that has it, which names the publisher %s', async (_, words) => {
     const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
+    onTestFinished(async () => {
+      await both('drop table rotated, rotated_1')
+      await ask(publisher, 'drop publication rotated, heir')
+    })
     await both('create table rotated (n int); create table heir (n int)')
     await subscribe('rotated')
     await ask(publisher, 'alter publication rotated add table heir; create publication heir for table heir')
     await ask(publisher, 'insert into rotated values (1)')
     await untilAnswer(here, 'table rotated', [[1]])
-    await ask(here, `${create.replace('feed', 'second')} heir with (copy_data = false)`)
-    onTestFinished(async () => void (await ask(here, 'drop subscription second')))
+    await ask(
+      here,
+      `${create.replace('feed', 'second').replace('dbname=postgres', words)} heir with (copy_data = false)`,
+    )
+    onTestFinished(async () => void (await ask(here, 'drop subscription if exists second')))
     await both('alter table rotated rename to rotated_1; alter table heir rename to rotated')
     await ask(publisher, 'insert into rotated values (2); insert into rotated_1 values (3)')
     await untilAnswer(here, 'select max(n) from rotated_1', [[3]])
-    await untilAnswer(here, 'table rotated', [[2]])
+    await untilAnswer(here, 'select max(n) from rotated', [[2]])
+    const [[end]] = (await ask(publisher, 'select pg_current_wal_lsn()::text')) as [[string]]
+    await ask(publisher, 'insert into rotated values (4)')
+    await untilAnswer(here, `select bool_and(position > '${end}') from alopex_subscription.subscriptions`, [[true]])
+    await untilAnswer(here, 'select max(n) from rotated', [[4]])
+    expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4]])
+    await ask(here, 'drop subscription second')
+    await ask(publisher, 'insert into rotated values (5); insert into rotated_1 values (6)')
+    await untilAnswer(here, 'select max(n) from rotated_1', [[6]])
+    expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4], [5]])
+  })
+
+  test("takes no other database for its publisher, though the tables' oids are the same", async () => {
+    const tables = 'create table shard (n int); create table fresh (n int)'
+    const at = (database: string, sql: string) =>
+      execFileSync(`${postgresBin()}/psql`, [
+        '-h',
+        publisher.host,
+        '-p',
+        `${publisher.port}`,
+        '-U',
+        'postgres',
+        database,
+        '-c',
+        sql,
+      ])
+    await ask(here, tables)
+    await ask(publisher, 'create database east')
+    at('east', `${tables}; create publication wide for all tables`)
+    await ask(publisher, 'create database west template east')
+    at('east', 'create publication narrow for table shard')
+    await ask(here, `${create.replace('dbname=postgres', 'dbname=east')} narrow`)
+    await ask(here, `${create.replace('feed', 'second').replace('dbname=postgres', 'dbname=west')} wide`)
+    onTestFinished(async () => {
+      for (const name of ['feed', 'second']) await ask(here, `drop subscription ${name}`)
+    })
+    await untilAnswer(here, 'select count(position)::int from alopex_subscription.subscriptions', [[2]])
+    at(
+      'east',
+      'alter publication narrow add table fresh; alter table shard rename to stale; alter table fresh rename to shard',
+    )
+    at('east', 'insert into shard values (1)')
+    await untilAnswer(here, 'table shard', [[1]])
+  })
+
+  test('takes no other server for its publisher, though that has a slot of the same name', async () => {
+    const twins = await Promise.all([0, 1].map(() => startPostgres({ args: ['-c', 'wal_level=logical'] })))
+    onTestFinished(async () => void (await Promise.all(twins.map((twin) => twin.dispose()))))
+    const [near, far] = twins as [TestServer, TestServer]
+    for (const server of [near, far, here]) await ask(server, 'create table part (n int); create table next (n int)')
+    await ask(near, 'create publication p for table part')
+    await ask(near, "select pg_create_logical_replication_slot('far', 'pgoutput')")
+    await ask(far, 'create publication p for table next')
+    for (const [name, { port }] of Object.entries({ far, near })) {
+      await ask(
+        here,
+        `${create.replace('feed', name).replace(`${publisher.port}`, `${port}`)} p with (copy_data = false)`,
+      )
+      onTestFinished(async () => void (await ask(here, `drop subscription ${name}`)))
+    }
+    await ask(
+      near,
+      'alter publication p add table next; alter table part rename to past; alter table next rename to part',
+    )
+    await ask(near, 'insert into part values (1)')
+    await untilAnswer(here, 'table part', [[1]])
   })
 
   test('refreshes a subscription of an earlier release', async () => {

@@ -45,6 +45,10 @@ const PACE_MS = 20
 const HALF_KEYED = `SELECT c.oid FROM pg_class c, pg_index, generate_series(0, indnkeyatts - 1) place, pg_attribute
   WHERE indrelid = c.oid AND CASE relreplident WHEN 'i' THEN indisreplident ELSE indisprimary END
     AND attrelid = c.oid AND attnum = indkey[place] AND attgenerated <> ''`
+/** Which database of which server a connection leads to. */
+const IDENTITY = `SELECT system_identifier || ' ' || current_database() AS identity FROM pg_control_system()`
+/** The subscriptions here that have tables, other than that of the revision $1. */
+const OTHERS = `FROM ${SUBSCRIPTIONS} WHERE revision <> $1 AND tables::text <> 'null'`
 
 interface Place {
   readonly database: string
@@ -58,6 +62,12 @@ interface Subscription {
   readonly slot: string
   readonly tables: readonly FollowedTable[]
   readonly position: string | null
+}
+
+interface Other extends Pick<Subscription, 'connection' | 'tables'> {
+  readonly revision: string
+  readonly enabled: boolean
+  readonly slot: string | null
 }
 
 export class Subscriptions {
@@ -149,7 +159,7 @@ class Subscriber {
   #name = ''
   /** Transactions up to there have failed together. */
   #singlyUpTo: Position = 0n
-  /** The revisions of the other subscriptions to this publisher, once it has mattered which tables they follow. */
+  /** The revisions of the other subscriptions, in order, once it has mattered which tables they follow. */
   #reliedOn: readonly string[] | undefined
 
   constructor(openHere: () => Promise<pg.Client>, revision: string, log: Log) {
@@ -201,11 +211,10 @@ class Subscriber {
     const own = new Map((await readTables(here, ['r', 'p'])).map((table) => [nameOf(table), table]))
     // One that is renamed there is waited for here by its new name.
     const tableOf = (there: Relation): Table => fitted(there, own.get(nameOf(there)))
-    const { rows: others } = await here.query<Pick<Subscription, 'tables'> & { revision: string }>(
-      `SELECT tables, revision FROM ${SUBSCRIPTIONS} WHERE connection = $1 AND revision <> $2 AND tables::text <> 'null'`,
-      [connection, this.#revision],
+    const { rows: others } = await here.query<Other>(
+      `SELECT revision, enabled, connection, slot, tables ${OTHERS} ORDER BY revision`,
+      [this.#revision],
     )
-    const ofOthers = new Set(others.flatMap((other) => other.tables.map(([, , oid]) => oid)))
     this.#reliedOn = undefined
     const copied = await this.#copy(here, subscription, tableOf)
     if (copied === undefined) return
@@ -216,6 +225,10 @@ class Subscriber {
     if ((await publisher.query(confirmed)).rowCount === 1)
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
+    const ofOthers = new Set<number>()
+    for (const other of others)
+      if (await this.#sharesPublisher(other, subscription, publisher))
+        for (const [, , oid] of other.tables) ofOthers.add(oid)
     const decoder = new Decoder((there) => {
       const followed = findFollowed(tables, there)
       if (followed === undefined) {
@@ -244,6 +257,27 @@ class Subscriber {
       this.#singlyUpTo = stream.severalUpTo
       this.#log.debug(`subscription "${name}" tries its transactions one by one: ${error.message}`)
     })
+  }
+
+  /**
+   * The other one's slot has to lie in this database: servers that began as copies of one have its identifier and its oids.
+   * Where the other one is disabled or cannot be asked, the slot alone decides.
+   */
+  async #sharesPublisher(other: Other, own: Subscription, publisher: pg.Client): Promise<boolean> {
+    if (other.connection === own.connection) return true
+    if (other.slot === null || other.slot === own.slot) return false
+    const slot = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(other.slot)} AND database = current_database()`
+    if ((await publisher.query(slot)).rowCount === 0) return false
+    if (!other.enabled) return true
+    const identityOf = async (client: pg.Client) =>
+      (await client.query<{ identity: string }>(IDENTITY)).rows[0]!.identity
+    try {
+      const client = await this.#call(other.connection, false)
+      return (await identityOf(client).finally(() => client.end())) === (await identityOf(publisher))
+    } catch (error) {
+      this.#log.debug(`subscription "${own.name}" could not ask another one's publisher: ${(error as Error).message}`)
+      return true
+    }
   }
 
   #tellUnfollowed(table: string): void {
@@ -312,10 +346,9 @@ class Subscriber {
     const areOthersKnown =
       this.#reliedOn === undefined
         ? 'true'
-        : `NOT EXISTS (SELECT FROM ${SUBSCRIPTIONS} other WHERE other.connection = own.connection AND other.tables::text <> 'null'
-            AND other.revision NOT IN (${[this.#revision, ...this.#reliedOn].map(literal).join(', ')}))`
+        : `ARRAY(SELECT revision ${OTHERS} ORDER BY revision) = ${literal(`{${this.#reliedOn.join()}}`)}`
     const { rowCount } = await here.query(
-      `UPDATE ${SUBSCRIPTIONS} own SET position = $3, applied_at = now(), last_error = NULL
+      `UPDATE ${SUBSCRIPTIONS} SET position = $3, applied_at = now(), last_error = NULL
         WHERE revision = $1 AND position IS NOT DISTINCT FROM $2 AND ${areOthersKnown}`,
       [this.#revision, from === undefined ? null : positionText(from), positionText(to)],
     )
