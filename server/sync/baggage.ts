@@ -10,9 +10,8 @@ import { copyOf, idOf, noteOf, type RowName, readCopies, readNotes, type StoredC
 import type { Step } from './ledger.ts'
 import type { Table } from './table.ts'
 
-/** Of a row whose key was changed to `key`, by the entry `id` of the outbox. */
-export interface Departure {
-  readonly key: string
+/** Of a row that has gone to this key or partition, by the entry `id` of the outbox. */
+export interface Departure extends RowName {
   readonly id: number
   readonly baggage: Baggage
 }
@@ -58,7 +57,7 @@ export class Moves {
     for (const stay of this.#staysAt({ table: table.name, key })) {
       const { columns, id } = stay.departure
       const baggage = columns === null ? undefined : await this.#heldAfter(table, stay)
-      if (baggage !== undefined) departures.push({ key: columns![0]!, id, baggage })
+      if (baggage !== undefined) departures.push({ ...otherEnd(table, columns!), id, baggage })
     }
     return departures
   }
@@ -67,19 +66,26 @@ export class Moves {
     if (columns === null) return undefined
     if (found !== null) return found as unknown as Baggage
     if (this.#brought.has(id)) return this.#brought.get(id)
-    const former = { table: table.name, key: columns[0]! }
+    const former = otherEnd(table, columns)
     // Always awaited: a long chain would fill the stack.
     await this.#read(former)
     // Without one it is recorded, and has left nothing.
     const stay = this.#staysAt(former).findLast(({ departure }) => departure.id < id)
-    this.#brought.set(id, stay && (await this.#heldAfter(table, stay)))
+    this.#brought.set(id, stay && (await this.#heldAfter(await this.#tableOf(former, table), stay)))
     return this.#brought.get(id)
   }
 
-  async #heldAfter(table: Table, { copy, arrival, changes }: Stay): Promise<Baggage | undefined> {
+  /** A partition that a row has left may sync no more. */
+  async #tableOf({ table }: RowName, otherwise: Table): Promise<Table> {
+    return (await this.#step.tables()).get(table) ?? otherwise
+  }
+
+  async #heldAfter(table: Table, { copy, arrival, changes, departure }: Stay): Promise<Baggage | undefined> {
     const { rules, except } = table
     const baggage = arrival ? await this.#broughtBy(table, arrival) : copy && baggageOf(copy, rules, except)
-    return afterDdl(baggage, changes.map(noteOf), rules)
+    const held = afterDdl(baggage, changes.map(noteOf), rules)
+    // Another partition may sync other columns.
+    return held && departure.columns?.length === 2 ? { ...held, unseen: [] } : held
   }
 
   #staysAt(name: RowName): readonly Stay[] {
@@ -97,6 +103,8 @@ export class Moves {
   }
 }
 
+const otherEnd = ({ name }: Table, [key, table = name]: readonly string[]): RowName => ({ table, key: key! })
+
 /** Under a deferrable key a row may come before the one that is there has left. Then the earlier one is taken to leave first. */
 function staysIn(notes: readonly StoredNote[], stored: StoredCopy | undefined): readonly Stay[] {
   if (!notes.some(({ operation, columns }) => operation === 'delete' && columns !== null)) return []
@@ -113,7 +121,7 @@ function staysIn(notes: readonly StoredNote[], stored: StoredCopy | undefined): 
   return stays
 }
 
-export async function sendAhead({ sql }: Step, table: string, { key, id, baggage }: Departure): Promise<void> {
+export async function sendAhead({ sql }: Step, { table, key, id, baggage }: Departure): Promise<void> {
   const entries = "table_name = $1 AND key = $2 AND stage = 'new'"
   await sql.execute(
     `UPDATE alopex_sync.outbox SET found = $4::text::jsonb WHERE ${entries}

@@ -58,10 +58,13 @@ export function copyOf(stored: StoredCopy): Copy {
   return { history, shown: (stored.shown === null ? history : readHistory(JSON.parse(stored.shown))).writes }
 }
 
-/** A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts); an insert's or a delete's, of a changed key. */
+/**
+ * A check's `columns` tell of an alteration (sql/ddl/tables/sync-columns.ts). An insert's or a delete's tell of a changed key: the other
+ * key, and its table if that is another partition. Only within a table do peers learn that the two are one row.
+ */
 export function noteOf({ operation, columns, found, at }: StoredNote): Note {
   if ((operation === 'insert' || operation === 'delete') && columns !== null)
-    return { operation, at, otherKey: columns[0]! }
+    return { operation, at, ...(columns.length === 1 && { otherKey: columns[0]! }) }
   if (operation !== 'check' || columns === null)
     return {
       operation,

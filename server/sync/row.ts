@@ -279,7 +279,7 @@ export class SyncedRow {
     } else if (!areSame(shown, this.#before.shown))
       await sql.execute(`UPDATE alopex_sync.rows SET shown = $3 WHERE ${OF_ROW}`, [...this.#name, shownText])
     if (this.#notes.some(({ operation }) => operation === 'check')) entries.checked.push(name)
-    for (const departure of this.#departures) await sendAhead(this.#step, name.table, departure)
+    for (const departure of this.#departures) await sendAhead(this.#step, departure)
     if (isNoted) entries.recorded.push(name)
     if (bytes > HISTORY_BYTES_MAX)
       this.problem = new SyncError(

@@ -198,3 +198,40 @@ test('a tick stays out of a transaction that the program has left open', async (
   await node.sql('COMMIT')
   expect(await node.sql('TABLE t ORDER BY id')).toEqual([{ id: 1 }, { id: 2 }])
 })
+
+const PARTITIONED = `CREATE TABLE t (id int PRIMARY KEY, n int) PARTITION BY RANGE (id);
+  CREATE TABLE low PARTITION OF t FOR VALUES FROM (0) TO (10) WITH (alopex.sync = on, alopex.sync_counters = n);
+  CREATE TABLE high PARTITION OF t FOR VALUES FROM (10) TO (20) WITH (alopex.sync = on, alopex.sync_counters = n);
+  CREATE TABLE own PARTITION OF t DEFAULT`
+
+test.each(['together', 'one by one'])('a counter counts once in another partition, recorded %s', async (how) => {
+  const [a, b] = await pair(`${PARTITIONED}; CREATE TABLE log (id uuid PRIMARY KEY) WITH (alopex.sync = on);
+    CREATE FUNCTION log() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN INSERT INTO log SELECT gen_random_uuid(); RETURN NULL; END';
+    CREATE TRIGGER log AFTER DELETE ON low FOR EACH ROW EXECUTE FUNCTION log()`)
+  await a.sql('INSERT INTO t VALUES (1, 100), (2, 200), (3, 300), (14, 400)')
+  await inSync(a)
+  const spy = vi.spyOn(Step.prototype, 'hopefully')
+  onTestFinished(() => spy.mockRestore())
+  if (how === 'one by one') spy.mockResolvedValue(false)
+  for (const node of [a, b])
+    await node.sql(`UPDATE t SET n = n + 1 WHERE id = 1; INSERT INTO t VALUES (5, 7); UPDATE t SET id = (id + 10) % 20;
+      WITH back AS (UPDATE t SET id = 2, n = n + 10 WHERE id = 12 RETURNING id) TABLE back; UPDATE t SET id = 16 WHERE id = 13`)
+  await inSync(a)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('2,220 4,400 11,102 15,14 16,300')
+  expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
+})
+
+test.each([
+  'DELETE FROM t; INSERT INTO t VALUES (11, 5)',
+  'WITH gone AS (DELETE FROM t RETURNING id) INSERT INTO t SELECT id + 10, 5 FROM gone',
+  'UPDATE t SET id = 99; INSERT INTO t VALUES (11, 5); DELETE FROM own',
+  `MERGE INTO t USING (VALUES (1), (11)) s (id) ON t.id = s.id WHEN MATCHED AND n = 0 THEN UPDATE SET n = 1
+     WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (s.id, 5)`,
+])('inserts that follow a delete in another partition still add up: %s', async (sql) => {
+  const [a, b] = await pair(PARTITIONED)
+  await a.sql('INSERT INTO t VALUES (1, 100)')
+  await inSync(a)
+  for (const node of [a, b]) await node.sql(sql)
+  await inSync(a)
+  expect(await agreed([a, b], 'TABLE t')).toEqual([[11, 10]])
+})

@@ -10,6 +10,8 @@ export const SYNC_SCHEMA = 'alopex_sync'
 export const SYNC_VERSION = 1
 /** Its arguments: the table's name among peers, its Declaration as JSON, the columns of its key. */
 export const SYNC_TRIGGER = 'alopex_sync'
+/** Its TG_NAME for the delete and the insert of a row that goes to another partition (routines/sync-moves.ts). */
+export const SYNC_MOVE = 'alopex_sync move'
 /** The name among peers of the table of keys and values. */
 export const STORE = 'alopex_sync.store'
 
@@ -177,6 +179,7 @@ DECLARE
   new_key text;
   applying text;
   fields text;
+  departure bigint;
   removal text := 'delete';
 BEGIN
   IF TG_OP = 'TRUNCATE' THEN
@@ -234,6 +237,16 @@ BEGIN
   IF old_key <> new_key THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation, columns)
     VALUES (TG_ARGV[0], old_key, 'delete', ARRAY[new_key]), (TG_ARGV[0], new_key, 'insert', ARRAY[old_key]);
+  ELSIF TG_NAME = '${SYNC_MOVE}' AND TG_OP = 'DELETE' THEN
+    INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], old_key, removal) RETURNING id INTO departure;
+    PERFORM set_config('alopex_sync.left_' || pg_trigger_depth(), ARRAY[old_key, TG_ARGV[0], departure::text]::text, true);
+  ELSIF TG_NAME = '${SYNC_MOVE}' THEN
+    -- Each of the two entries names the other's key and table.
+    parts := nullif(current_setting('alopex_sync.left_' || pg_trigger_depth(), true), '');
+    departure := parts[3];
+    UPDATE alopex_sync.outbox SET columns = ARRAY[new_key, TG_ARGV[0]]
+      WHERE table_name = parts[2] AND key = parts[1] AND id = departure AND operation = 'delete';
+    INSERT INTO alopex_sync.outbox (table_name, key, operation, columns) VALUES (TG_ARGV[0], new_key, 'insert', CASE WHEN FOUND THEN parts[1:2] END);
   ELSIF old_key IS NOT NULL THEN
     INSERT INTO alopex_sync.outbox (table_name, key, operation) VALUES (TG_ARGV[0], old_key, removal);
   ELSE
