@@ -31,6 +31,8 @@ import type { Range } from '../range/range.ts'
 /** Keys of the queue a slice (about 3 µs each), pages of a sweep (256 versions each). */
 const SLICE_KEYS = 512
 const SLICE_PAGES = 8
+/** While so many keys wait, slices are of that many and come without a pause. */
+const HURRIED_KEYS = 1024
 /** The same for VACUUM, where somebody waits. */
 const COLLECT_PAGES = 32
 /** Slices of VACUUM on their way to the disk. */
@@ -168,6 +170,16 @@ export class Vacuum {
     this.#cancel = this.#clock.after(delayMs, run, 'background')
   }
 
+  /**
+   * A whole slice waits: it does without the delay that a commit may have set meanwhile. Scans step over each of those keys, so a loop
+   * that deletes the oldest rows would get ever slower.
+   */
+  #hurry(): void {
+    this.#cancel?.()
+    this.#cancel = undefined
+    this.#schedule(this.#queue.size >= HURRIED_KEYS ? 0 : PAUSE_MS)
+  }
+
   #slice(): void {
     try {
       this.#work()
@@ -193,7 +205,12 @@ export class Vacuum {
         this.release(batch)
         removed = this.#removeSpans(batch, watermark)
         try {
-          this.#queue.collect(this.#engine, batch, watermark, SLICE_KEYS)
+          this.#queue.collect(
+            this.#engine,
+            batch,
+            watermark,
+            this.#queue.size >= HURRIED_KEYS ? HURRIED_KEYS : SLICE_KEYS,
+          )
           this.#sweepSome(batch, watermark)
         } catch (error) {
           // Both go on where they were.
@@ -208,7 +225,8 @@ export class Vacuum {
           // Versions that were to go are found by a later sweep.
           this.#removals.push(...removed)
           if (removed.length > 0) this.#schedule(REFUSED_MS)
-        } else if (this.#hasWork()) this.#schedule(worked || this.#sweep?.isWeighing ? PAUSE_MS : BLOCKED_MS)
+        } else if (worked && this.#queue.size >= SLICE_KEYS) this.#hurry()
+        else if (this.#hasWork()) this.#schedule(worked || this.#sweep?.isWeighing ? PAUSE_MS : BLOCKED_MS)
         else this.cleanings++
       },
     )

@@ -863,3 +863,21 @@ test.each([
   expect(kv.preparedRecords().size).toBe(0)
   await kv.close()
 })
+
+test('garbage collection keeps up with commits that never pause', async () => {
+  const [engine, clock] = [openMemoryEngine(), manualClock()]
+  const kv = await open(engine, { clock })
+  for (let round = 0; round < 200; round++) {
+    const txn = begin(kv)
+    for (let n = 0; n < 200; n++) write(txn, n, `v${round}`)
+    const committed = txn.commit()
+    clock.advance(1)
+    await committed
+  }
+  const scanner = engine.scan({ ...SPAN, at: timestamp(Number.MAX_SAFE_INTEGER), versions: true })
+  let versions = 0
+  for (let page = scanner.next(1000); page !== undefined; page = scanner.next(1000)) versions += page.count
+  // What the first delay lets pile up, and no more.
+  expect(versions).toBeLessThan(60 * 200)
+  await kv.close()
+})
