@@ -506,6 +506,21 @@ test('a chain of rows in no order takes a few attempts for each', { timeout: 120
   expect(await agreed([b], 'SELECT last_value < 2 * 60 * 2.5 FROM attempts')).toEqual([[true]])
 })
 
+test('a chain that is longer than a step is applied in its order', { timeout: 120_000 }, async () => {
+  const schema = synced('messages (id text PRIMARY KEY, follows text REFERENCES messages)')
+  const [a, b] = await pair(schema, schema, { batchSize: 1024, retryIntervalMs: 3_600_000, ackTimeoutMs: 3_600_000 })
+  await b.sql(`CREATE SEQUENCE attempts;
+    CREATE FUNCTION attempt() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN PERFORM nextval('public.attempts'); RETURN NEW; END$$;
+    CREATE TRIGGER attempt BEFORE INSERT ON messages FOR EACH ROW EXECUTE FUNCTION attempt();
+    ALTER TABLE messages ENABLE ALWAYS TRIGGER attempt`)
+  await a.sql(
+    'INSERT INTO messages SELECT md5(i::text), md5(nullif(i - 1, 0)::text) FROM generate_series(1, 1200) i ORDER BY 1',
+  )
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT count(*)::int FROM messages')).toEqual([[1200]])
+  expect(await agreed([b], 'SELECT last_value < 1200 * 12 FROM attempts')).toEqual([[true]])
+})
+
 test.each([
   ['free', 0],
   ['taken', 17],
