@@ -19,12 +19,12 @@ const WITHOUT_BOUNDS = 'w'
 const OTHER = 'o'
 const WITHOUT_BEGIN = 'b'
 const WITHOUT_END = 'c'
+const OF_LEVELS = 'l'
 
 /** Lengths from 4^-20 to 4^40, which is more than an int8 range can have; shorter and longer ones count as these. */
 const LEVEL_MIN = -20
 const LEVEL_MAX = 40
-const levelLabel = (level: number): string => `l${String.fromCharCode(level - LEVEL_MIN)}`
-const LEVELS = Array.from({ length: LEVEL_MAX - LEVEL_MIN + 1 }, (_, i) => LEVEL_MIN + i)
+const levelLabel = (level: number): string => OF_LEVELS + String.fromCharCode(level - LEVEL_MIN)
 
 const placed = (label: string, at: number): Term => encodedTerm(label, (to) => to.float64(at))
 
@@ -59,16 +59,19 @@ export function spansWithin(prefix: string, begin: Span, end: Span): Search {
     openBegin && openEnd ? term(prefix + WITHOUT_BOUNDS) : NONE,
     openBegin ? places(prefix + WITHOUT_BEGIN, end.lower, end.upper) : NONE,
     openEnd ? places(prefix + WITHOUT_END, begin.lower, begin.upper) : NONE,
-    ...LEVELS.map((level) => {
-      const longest = 4 ** level
-      const label = prefix + levelLabel(level)
-      const found = places(
-        label,
-        Math.max(begin.lower, end.lower - longest - margin(longest)),
-        Math.min(begin.upper, end.upper),
-      )
-      return found.kind === 'span' ? { kind: found.kind, from: found.from, to: found.to, level: label } : found
-    }),
+    {
+      kind: 'levels',
+      label: prefix + OF_LEVELS,
+      count: LEVEL_MAX - LEVEL_MIN + 1,
+      at(number) {
+        const longest = 4 ** (LEVEL_MIN + number)
+        return places(
+          prefix + levelLabel(LEVEL_MIN + number),
+          Math.max(begin.lower, end.lower - longest - margin(longest)),
+          Math.min(begin.upper, end.upper),
+        )
+      },
+    },
   ])
 }
 

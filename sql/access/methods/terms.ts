@@ -25,8 +25,10 @@ export type Search =
   | { readonly kind: 'all' }
   | { readonly kind: 'none' }
   | { readonly kind: 'term'; readonly term: Term }
-  /** Terms from `from` on and before `to`. `level`: what they begin with, if they are of one level of spans.ts. */
-  | { readonly kind: 'span'; readonly from: Term; readonly to: Term; readonly level?: Term }
+  /** Terms from `from` on and before `to`. */
+  | { readonly kind: 'span'; readonly from: Term; readonly to: Term }
+  /** Any of `count` searches (spans.ts), each among the terms that begin with `label` and the byte of its number. */
+  | { readonly kind: 'levels'; readonly label: string; readonly count: number; at(level: number): Search }
   | { readonly kind: 'and' | 'or'; readonly parts: readonly Search[] }
   /** At least so many of these. */
   | { readonly kind: 'some'; readonly count: number; readonly parts: readonly Search[] }

@@ -10,15 +10,15 @@
  * columns are read in turns, as for a query.
  */
 import type { Key } from '../../../storage/keys/brand.ts'
-import { prefixSpan, successor } from '../../../storage/keys/map.ts'
-import { PAGE_HEADER_BYTES, type Span } from '../../../storage/kv/kv.ts'
+import { prefixSpan } from '../../../storage/keys/map.ts'
+import { PAGE_HEADER_BYTES, type Scanner, type Span } from '../../../storage/kv/kv.ts'
 import { columnByte } from '../../access/keys.ts'
-import type { Search, Term } from '../../access/methods/terms.ts'
-import type { RelationRow } from '../../catalog/catalog.ts'
+import type { Search } from '../../access/methods/terms.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import { bindNullSafe, type Callable } from '../expression/functions.ts'
 import type { Execution } from '../operator.ts'
+import { inUse } from '../scan/levels.ts'
 import { inAll, LOOSE, type Searching } from '../scan/term-search.ts'
 import type { IndexRun } from './modify-rows.ts'
 import type { TableWriter } from './modify-table.ts'
@@ -31,12 +31,16 @@ export interface Opponent {
   readonly values: Row
 }
 
-interface Place extends Span {
-  readonly level?: Term | undefined
+/** Where entries or rows lie among which all opponents are. */
+interface Way {
+  /** It has no more than one span. */
+  readonly isNarrow: boolean
+  /** Without `scan` also those where the store has nothing. */
+  spans(scan?: Scan): Iterable<Span>
 }
+type Scan = (span: Span) => Scanner
 
-/** By index and column, the levels at which entries have been seen. Only a hint: the other levels are looked at too. */
-const levelsUsed = new WeakMap<RelationRow, Set<Term>[]>()
+const through = (span: Span): Way => ({ isNarrow: true, spans: () => [span] })
 
 /** Most rows have few neighbours in one of the columns, and then little is needed of the others. */
 const FIRST_PAGE_ENTRIES = 8
@@ -49,15 +53,12 @@ export class ExclusionRun {
   readonly #index: IndexRun
   readonly #x: Execution
   readonly #operators: readonly Callable[]
-  readonly #levelsUsed: Set<Term>[]
 
   constructor(table: TableWriter, index: IndexRun, x: Execution) {
     this.#table = table
     this.#index = index
     this.#x = x
     this.#operators = index.writer.exclusion!.map(({ site }) => bindNullSafe(site, x.context))
-    this.#levelsUsed = levelsUsed.get(index.writer.relation) ?? []
-    levelsUsed.set(index.writer.relation, this.#levelsUsed)
   }
 
   get name(): string {
@@ -70,15 +71,15 @@ export class ExclusionRun {
     const values = this.#index.values(row)
     if (values.includes(null)) return undefined
     const own = isPut ? key : undefined
-    const ways: (readonly Place[])[] = []
-    for (const spans of this.#ways(row, key, values)) {
-      const few = spans.length > 1 ? undefined : atMost(FEW_ENTRIES, this.#rows(spans, ways.length, own))
-      if (few !== undefined) return this.#beingPut([spans], values, own) ?? this.#among(few, values)
-      ways.push(spans)
+    const ways: Way[] = []
+    for (const way of this.#ways(row, key, values)) {
+      const few = way.isNarrow ? atMost(FEW_ENTRIES, this.#rows(way, own)) : undefined
+      if (few !== undefined) return this.#beingPut(way, values, own) ?? this.#among(few, values)
+      ways.push(way)
     }
-    const searches = ways.map((spans, column) => this.#rows(spans, column, own))
+    const searches = ways.map((way) => this.#rows(way, own))
     return (
-      this.#beingPut(ways, values, own) ??
+      this.#beingPut(ways.find(({ isNarrow }) => isNarrow) ?? ways[0]!, values, own) ??
       this.#among(atMost(Number.POSITIVE_INFINITY, inAll(LOOSE, searches))!, values)
     )
   }
@@ -100,28 +101,31 @@ export class ExclusionRun {
     })
   }
 
-  /** For each key of the index, where the entries or rows lie among which all opponents are. */
-  *#ways(row: Row, key: Key, values: Row): Iterable<readonly Place[]> {
+  /** One for each key of the index. */
+  *#ways(row: Row, key: Key, values: Row): Iterable<Way> {
     const { terms, exclusion, space } = this.#index.writer
     if (terms === undefined) {
       this.#index.entry(row, key)
-      yield [prefixSpan(this.#index.bare)]
+      yield through(prefixSpan(this.#index.bare))
       return
     }
     const { settings } = this.#x.context
     for (const [i, each] of terms.entries()) {
       const search = each.search(exclusion![i]!.strategy, values[i]!, settings)
       // Many terms may be none, as in a text without trigrams: only the table has such rows.
-      if (search.kind === 'all' && each.manyTerms === true) yield [prefixSpan(this.#table.prefix)]
-      else yield spansOf((space.prefix + columnByte(i)) as Key, search)
+      if (search.kind === 'all' && each.manyTerms === true) yield through(prefixSpan(this.#table.prefix))
+      else
+        yield {
+          isNarrow: ['all', 'none', 'term', 'span'].includes(search.kind),
+          spans: (scan) => spansOf((space.prefix + columnByte(i)) as Key, search, scan),
+        }
     }
   }
 
-  #beingPut(ways: readonly (readonly Span[])[], values: Row, own: Key | undefined): Opponent | undefined {
+  #beingPut(way: Way, values: Row, own: Key | undefined): Opponent | undefined {
     const { txn } = this.#x
     const keys = new Set<Key>()
-    const fewest = ways.reduce((a, b) => (b.length < a.length ? b : a))
-    for (const span of fewest)
+    for (const span of way.spans())
       txn.eachOfOthers(span, (entry, value) => keys.add(this.#rowOf(entry, value, 0, value.length)))
     if (own !== undefined) keys.delete(own)
     for (const key of keys) {
@@ -153,10 +157,10 @@ export class ExclusionRun {
   }
 
   /** The keys of the other rows that entries in these spans stand for. */
-  *#rows(spans: readonly Place[], column: number, own: Key | undefined): Searching<string> {
+  *#rows(way: Way, own: Key | undefined): Searching<string> {
     const keys = new Set<Key>()
     let size = FIRST_PAGE_ENTRIES
-    for (const span of this.#worthReading(spans, column)) {
+    for (const span of way.spans((run) => this.#x.txn.scanNewest(run))) {
       const scanner = this.#x.txn.scanNewest(span)
       try {
         for (let page = scanner.next(size); page !== undefined; page = scanner.next(size)) {
@@ -180,20 +184,6 @@ export class ExclusionRun {
     return [...keys].sort()
   }
 
-  /** A search for ranges or figures has a span on each of sixty levels, most of them empty. One look rules out a run of those. */
-  *#worthReading(spans: readonly Place[], column: number): Generator<Span, void, undefined> {
-    const { txn } = this.#x
-    const used = (this.#levelsUsed[column] ??= new Set())
-    const prefix = this.#index.writer.space.prefix + columnByte(column)
-    for (const run of runsOf(spans, used)) {
-      if (run.length > 1) {
-        if (!txn.anyIn({ from: run[0]!.from, to: run.at(-1)!.to })) continue
-        for (const { level } of run) if (txn.anyIn(prefixSpan((prefix + level) as Key))) used.add(level!)
-      }
-      yield* run
-    }
-  }
-
   /** The row that an entry stands for: an ordered index has its key as the value, one of terms behind the term. A row is its own. */
   #rowOf(entry: Key, value: Buffer, start: number, end: number): Key {
     const { terms, space } = this.#index.writer
@@ -215,35 +205,26 @@ function atMost(entries: number, search: Searching<string>): readonly Key[] | un
 }
 
 /** Spans that hold every entry a search may find; more, where terms have to come together. */
-function spansOf(column: Key, search: Search): readonly Place[] {
+function* spansOf(column: Key, search: Search, scan: Scan | undefined): Iterable<Span> {
   switch (search.kind) {
     case 'all':
-      return [prefixSpan(column)]
+      return yield prefixSpan(column)
     case 'none':
-      return []
+      return
     case 'term':
-      return [prefixSpan((column + search.term) as Key)]
+      return yield prefixSpan((column + search.term) as Key)
     case 'span':
-      return search.from < search.to
-        ? [{ from: (column + search.from) as Key, to: (column + search.to) as Key, level: search.level }]
-        : []
+      if (search.from < search.to) yield { from: (column + search.from) as Key, to: (column + search.to) as Key }
+      return
+    case 'levels': {
+      const all = () => Array.from({ length: search.count }, (_, level) => search.at(level))
+      for (const part of scan === undefined ? all() : inUse(column, search, scan)) yield* spansOf(column, part, scan)
+      return
+    }
     case 'and':
-      return spansOf(column, search.parts[0]!)
+      return yield* spansOf(column, search.parts[0]!, scan)
     case 'or':
     case 'some':
-      return search.parts.flatMap((part) => spansOf(column, part))
+      for (const part of search.parts) yield* spansOf(column, part, scan)
   }
-}
-
-/** The spans in runs: those of neighbouring levels that are not known to be in use together, each of the others by itself. */
-function runsOf(spans: readonly Place[], used: ReadonlySet<Term>): Place[][] {
-  const runs: Place[][] = []
-  let next: Term | undefined
-  for (const span of spans) {
-    const level = span.level === undefined || used.has(span.level) ? undefined : span.level
-    if (level !== undefined && level === next) runs.at(-1)!.push(span)
-    else runs.push([span])
-    next = level && successor(level as Key)
-  }
-  return runs
 }

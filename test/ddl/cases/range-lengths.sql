@@ -1,0 +1,21 @@
+-- A search finds a row whatever its length, also the first of that length, and in packs.
+create table spans (id int primary key, r numrange);
+insert into spans select i, numrange(i, i + 1) from generate_series(1, 2000) i;
+create index on spans using gist (r);
+set enable_seqscan = off;
+select count(*), sum(id) from spans where r @> 7.5;
+insert into spans values (-1, '[7.5,7.5]');
+select count(*), sum(id) from spans where r @> 7.5;
+begin;
+insert into spans select 3000 + i, numrange(7.5 - 4.0 ^ i, 7.5 + 4.0 ^ i) from generate_series(-7, 45, 4) i;
+select count(*), sum(id) from spans where r @> 7.5;
+rollback;
+select count(*), sum(id) from spans where r && '[7,9)';
+insert into spans select 3000 + i, numrange(7.5, 7.5 + 4.0 ^ i) from generate_series(-7, 41, 3) i;
+select count(*), sum(id) from spans where r && '[7,9)';
+reindex table spans;
+select count(*), sum(id) from spans where r && '[7,9)';
+select g, count(id) from generate_series(0, 20, 5) g left join spans on r @> 10.0 ^ g group by 1 order by 1;
+delete from spans where id < 3020;
+select count(*), sum(id) from spans where r <@ '[0,)';
+reset enable_seqscan;
