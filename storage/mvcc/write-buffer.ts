@@ -62,6 +62,8 @@ interface Lane {
 interface Leaf {
   readonly entries: Uint32Array
   count: number
+  /** Its first key, once a search has asked: that saves a visit to the entry's chunk, which may be on the disk. */
+  first: Key | undefined
 }
 
 /** Chunks of ended transactions, for the next ones: V8 answers every few megabytes of new buffers with a full collection. */
@@ -92,7 +94,7 @@ function twiceAsLong(numbers: Uint32Array<ArrayBuffer>): Uint32Array<ArrayBuffer
   return bigger
 }
 
-const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0 })
+const makeLeaf = (): Leaf => ({ entries: new Uint32Array(LEAF_ENTRIES), count: 0, first: undefined })
 
 /** What a transaction had written at some time. */
 export interface WritesMark {
@@ -270,7 +272,7 @@ export class WriteBuffer {
       this.#leaf = last
       this.#slot = leaf.count
       this.#insert(at)
-    } else if (this.#findSought()) {
+    } else if (this.#findSought(key)) {
       const entries = this.#leaves[this.#leaf]!.entries
       before = entries[this.#slot]!
       entries[this.#slot] = at
@@ -313,6 +315,7 @@ export class WriteBuffer {
     }
     const { entries } = leaf
     if (this.#slot < leaf.count) entries.copyWithin(this.#slot + 1, this.#slot, leaf.count)
+    if (this.#slot === 0) leaf.first = undefined
     entries[this.#slot] = at
     leaf.count++
   }
@@ -322,37 +325,33 @@ export class WriteBuffer {
     const leaf = this.#leaves[this.#leaf]!
     leaf.entries.copyWithin(this.#slot, this.#slot + 1, leaf.count)
     leaf.count--
+    leaf.first = undefined
     if (leaf.count === 0 && this.#leaves.length > 1) this.#leaves.splice(this.#leaf, 1)
   }
 
   /** Sets (#leaf, #slot) to the first entry at or above the key; true when it is the key's own. */
   #find(key: Key): boolean {
     seekFor(key)
-    return this.#findSought()
+    return this.#findSought(key)
   }
 
-  #findSought(): boolean {
+  #findSought(key: Key): boolean {
     const near = this.#findNear()
     if (near !== undefined) return near
-    // So many words the sought key has in common with the keys on either side, and thus with all between.
-    let sameBelow = 0
-    let sameAbove = 0
     let low = 0
     let high = this.#leaves.length - 1
     // The last leaf that begins at or below the key.
     while (low < high) {
       const middle = (low + high + 1) >>> 1
-      const order = this.#order(this.#leaves[middle]!.entries[0]!, Math.min(sameBelow, sameAbove))
-      if (order >= 0) {
-        low = middle
-        sameBelow = sameWords(order)
-      } else {
-        high = middle - 1
-        sameAbove = sameWords(order)
-      }
+      const each = this.#leaves[middle]!
+      if (key >= (each.first ??= this.keyOf(each.entries[0]!))) low = middle
+      else high = middle - 1
     }
     this.#leaf = low
     const { entries, count } = this.#leaves[low]!
+    // So many words the key has in common with those on either side, and thus with all between.
+    let sameBelow = 0
+    let sameAbove = 0
     let from = 0
     let to = count
     while (from < to) {
@@ -665,6 +664,7 @@ export class WriteBuffer {
     for (const leaf of leaves) {
       const { entries, count } = leaf
       leaf.count = 0
+      leaf.first = undefined
       for (let i = 0; i < count; i++) {
         const entry = this.asOf(entries[i]!, writes)
         if (entry !== undefined) entries[leaf.count++] = entry
