@@ -114,7 +114,7 @@ const isWhole = (key: unknown): key is number => Number.isSafeInteger(key)
 /** An array's elements for look-ups by equality. */
 class ArraySet {
   /** A Set of many numbers takes far longer to fill, and nobody is served meanwhile. */
-  readonly #wholeKeys = new NumberTable(true)
+  readonly #wholeKeys = new NumberTable()
   readonly #keys = new Set<unknown>()
   readonly #hasNull: boolean
   readonly #hashKey: HashKey

@@ -566,16 +566,25 @@ export class CodeWriter {
     }
     for (let from = 0; from < arms.length; from += APART_ARMS) {
       const group = arms.slice(from, from + APART_ARMS)
-      const found = this.#apart(
-        group.flatMap(({ when, then }) => [when, then]),
-        (w) => {
-          w.#arms(group, (value) => `return ${value}`)
-          return 'undefined'
-        },
-      )
+      const parts = group.flatMap(({ when, then }) => [when, then])
+      const write = (w: CodeWriter): string => {
+        w.#arms(group, (value) => `return ${value}`)
+        return 'undefined'
+      }
+      const found = this.#wouldDecodeInVain(parts) ? undefined : this.#apart(parts, write)
       if (found === undefined) this.#arms(group, leave)
       else leaveIfFound(found)
     }
+  }
+
+  /** Whether later parts read a long column that the first does not: as an argument it would be decoded for every row. */
+  #wouldDecodeInVain([first, ...later]: readonly Expression[]): boolean {
+    const isInVain = (e: Expression): boolean =>
+      e.kind === 'column' &&
+      (this.#env.catalog.typeRow(e.type)?.length ?? 0) < 0 &&
+      this.#placeOf(e.index) !== undefined &&
+      !some(first!, (part) => part.kind === 'column' && part.index === e.index)
+    return later.some((part) => some(part, isInVain))
   }
 
   #coalesce(e: Of<'coalesce'>): string {

@@ -44,8 +44,9 @@ const through = (span: Span): Way => ({ isNarrow: true, spans: () => [span] })
 
 /** Most rows have few neighbours in one of the columns, and then little is needed of the others. */
 const FIRST_PAGE_ENTRIES = 8
-/** Reading so many rows costs less than a search for ranges in the next column. */
+/** Reading so many rows costs less than a search for ranges in the next column, unless they are wide. */
 const FEW_ENTRIES = 3 * FIRST_PAGE_ENTRIES - 1
+const WIDE_BYTES = 2048
 
 /** One exclusion constraint in one execution. */
 export class ExclusionRun {
@@ -53,6 +54,7 @@ export class ExclusionRun {
   readonly #index: IndexRun
   readonly #x: Execution
   readonly #operators: readonly Callable[]
+  #areRowsWide = false
 
   constructor(table: TableWriter, index: IndexRun, x: Execution) {
     this.#table = table
@@ -72,15 +74,20 @@ export class ExclusionRun {
     if (values.includes(null)) return undefined
     const own = isPut ? key : undefined
     const ways: Way[] = []
+    let candidates: readonly Key[] | undefined
     for (const way of this.#ways(row, key, values)) {
-      const few = way.isNarrow ? atMost(FEW_ENTRIES, this.#rows(way, own)) : undefined
-      if (few !== undefined) return this.#beingPut(way, values, own) ?? this.#among(few, values)
       ways.push(way)
+      if (way.isNarrow) candidates = atMost(this.#areRowsWide ? 1 : FEW_ENTRIES, this.#rows(way, own))
+      if (candidates !== undefined) break
     }
-    const searches = ways.map((way) => this.#rows(way, own))
+    const inAllWays = () =>
+      inAll(
+        LOOSE,
+        ways.map((way) => this.#rows(way, own)),
+      )
     return (
       this.#beingPut(ways.find(({ isNarrow }) => isNarrow) ?? ways[0]!, values, own) ??
-      this.#among(atMost(Number.POSITIVE_INFINITY, inAll(LOOSE, searches))!, values)
+      this.#among(candidates ?? atMost(Number.POSITIVE_INFINITY, inAllWays())!, values)
     )
   }
 
@@ -141,6 +148,7 @@ export class ExclusionRun {
   #among(candidates: readonly Key[], values: Row): Opponent | undefined {
     for (const key of candidates) {
       const stored = this.#x.txn.getNewest(key)
+      this.#areRowsWide ||= stored !== undefined && stored.end - stored.start > WIDE_BYTES
       const found = stored && this.#opposing(values, key, stored.buffer, stored.start)
       if (found !== undefined) return found
     }
