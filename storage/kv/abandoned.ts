@@ -28,12 +28,19 @@ export function withoutAbandoned(
   const placed = ranges.filter(({ placement }) => placement !== undefined)
   if (placed.length === 0) return spans
   const droppedSince = [...removalsOf(engine, NEWEST)].filter(({ at }) => at > since).map(({ span }) => span)
-  const needed = [...tables(), ...droppedSince]
-  const meets = (range: KeySpan, some: readonly KeySpan[]): boolean =>
-    some.some(({ from, to }) => from < range.to && range.from < to)
-  return placed
-    .filter((range) => meets(range, spans) && !meets(range, needed) && !answers(engine, range))
-    .reduce(without, spans)
+  const isAsked = meetingOneOf(spans)
+  const isNeeded = meetingOneOf([...tables(), ...droppedSince])
+  return placed.filter((range) => isAsked(range) && !isNeeded(range) && !answers(engine, range)).reduce(without, spans)
+}
+
+/** To be asked of ranges in the order of their keys. The spans may overlap. */
+function meetingOneOf(spans: readonly KeySpan[]): (range: KeySpan) => boolean {
+  const sorted = spans.toSorted((a, b) => (a.from < b.from ? -1 : 1))
+  let place = 0
+  return ({ from, to }) => {
+    while (place < sorted.length && sorted[place]!.to <= from) place++
+    return place < sorted.length && sorted[place]!.from < to
+  }
 }
 
 function answers(engine: Engine, { from, to }: KeySpan): boolean {

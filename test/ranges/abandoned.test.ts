@@ -3,6 +3,12 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import type { Engine } from '../../storage/engine/engine.ts'
+import { rangeId, timestamp } from '../../storage/keys/brand.ts'
+import { type KeySpan, REMOVALS, tableSpan } from '../../storage/keys/map.ts'
+import { withoutAbandoned } from '../../storage/kv/abandoned.ts'
+import type { RangeState } from '../../storage/kv/cuts.ts'
+import { KvError } from '../../storage/range/errors.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 import { cli, program } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
@@ -56,4 +62,16 @@ test('a lost range is passed over when its tables are dropped, and no sooner', {
     `select old_row as old from alopex_changes('late', ${after}, 0) where old_row is not null`,
   )
   expect(rows).toEqual([{ old: ['1', '1'] }, { old: ['2', '2'] }])
+})
+
+test('of lost ranges, those stay that any table reaches into, in whatever order tables come', () => {
+  const span = (from: number, to: number): KeySpan => ({ from: tableSpan(5, from).from, to: tableSpan(5, to).from })
+  const scan = ({ from }: KeySpan) => {
+    if (from !== REMOVALS.from) throw new KvError({ kind: 'out-of-reach', range: rangeId(2) }, 'lost')
+    return { next() {}, close() {} }
+  }
+  const ranges = [0, 10, 20, 30, 40, 50, 60].map((from) => ({ ...span(from, from + 10), placement: {} }) as RangeState)
+  const tables = [span(59, 60), span(12, 13), span(10, 31)]
+  const left = withoutAbandoned({ scan } as unknown as Engine, ranges, () => tables, [span(5, 65)], timestamp(1))
+  expect(left).toEqual([span(10, 40), span(50, 60)])
 })
