@@ -455,6 +455,7 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await ask(publisher, 'insert into rotated values (2); insert into rotated_1 values (3)')
     await untilAnswer(here, 'select max(n) from rotated_1', [[3]])
     await untilAnswer(here, 'select max(n) from rotated', [[2]])
+    await expect.poll(() => here.said).toMatch(/leaves out the changes of .*rotated.*which subscription "second" has/)
     const [[end]] = (await ask(publisher, 'select pg_current_wal_lsn()::text')) as [[string]]
     await ask(publisher, 'insert into rotated values (4)')
     await untilAnswer(here, `select bool_and(position > '${end}') from alopex_subscription.subscriptions`, [[true]])

@@ -64,7 +64,7 @@ interface Subscription {
   readonly position: string | null
 }
 
-interface Other extends Pick<Subscription, 'connection' | 'tables'> {
+interface Other extends Pick<Subscription, 'name' | 'connection' | 'tables'> {
   readonly revision: string
   readonly enabled: boolean
   readonly slot: string | null
@@ -212,7 +212,7 @@ class Subscriber {
     // One that is renamed there is waited for here by its new name.
     const tableOf = (there: Relation): Table => fitted(there, own.get(nameOf(there)))
     const { rows: others } = await here.query<Other>(
-      `SELECT revision, enabled, connection, slot, tables ${OTHERS} ORDER BY revision`,
+      `SELECT name, revision, enabled, connection, slot, tables ${OTHERS} ORDER BY revision`,
       [this.#revision],
     )
     this.#reliedOn = undefined
@@ -225,20 +225,23 @@ class Subscriber {
     if ((await publisher.query(confirmed)).rowCount === 1)
       throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
-    const ofOthers = new Set<number>()
+    const ofOthers = new Map<number, string>()
     for (const other of others)
       if (await this.#sharesPublisher(other, subscription, publisher))
-        for (const [, , oid] of other.tables) ofOthers.add(oid)
+        for (const [, , oid] of other.tables) ofOthers.set(oid, other.name)
     const decoder = new Decoder((there) => {
       const followed = findFollowed(tables, there)
       if (followed === undefined) {
-        this.#tellUnfollowed(nameOf(there))
+        this.#tellUnfollowed(`${nameOf(there)} until ALTER SUBSCRIPTION ... REFRESH PUBLICATION`)
         return undefined
       }
       // It has only taken the name of one that was followed, and may be another subscription's.
       if (followed[2] !== there.oid) {
         this.#reliedOn = others.map(({ revision }) => revision)
-        if (ofOthers.has(there.oid)) return undefined
+        if (ofOthers.has(there.oid)) {
+          this.#tellUnfollowed(`${nameOf(there)}, which subscription "${ofOthers.get(there.oid)}" has`)
+          return undefined
+        }
       }
       // A key of which no column is sent may be newer than that list.
       const isHalfKeyed = there.identity !== 'f' && (halfKeyed.has(there.oid) || there.key.length === 0)
@@ -280,12 +283,10 @@ class Subscriber {
     }
   }
 
-  #tellUnfollowed(table: string): void {
-    if (this.#unfollowed.has(table)) return
-    this.#unfollowed.add(table)
-    this.#log.warn(
-      `subscription "${this.#name}" leaves out the changes of ${table} until ALTER SUBSCRIPTION ... REFRESH PUBLICATION`,
-    )
+  #tellUnfollowed(what: string): void {
+    if (this.#unfollowed.has(what)) return
+    this.#unfollowed.add(what)
+    this.#log.warn(`subscription "${this.#name}" leaves out the changes of ${what}`)
   }
 
   async #apply(here: pg.Client, stream: WalStream, after: Position): Promise<void> {
