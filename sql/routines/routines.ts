@@ -24,7 +24,6 @@ import { PlpgsqlTrigger, PlpgsqlValue, plpgsqlEventTrigger, runPlpgsqlFunction }
 import { checkExecute } from './rights.ts'
 import { runSqlFunction } from './sql-language.ts'
 import { inStretches } from './stretches.ts'
-import { withSyncMove } from './sync-moves.ts'
 
 export function* runFunction(
   session: Backend,
@@ -108,8 +107,7 @@ export function* callTrigger(
   const builtin = row.body === undefined ? BUILTIN_TRIGGERS[row.name] : undefined
   if (builtin !== undefined) return builtin(session, event)
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
-  const told = withSyncMove(session, event)
-  const steps = inStretches(session, row, new PlpgsqlTrigger(session, row, told))
+  const steps = inStretches(session, row, new PlpgsqlTrigger(session, row, event))
   const { context } = session
   const release = session.tablesInUse.begin({ reads: [event.on.table], writes: [] })
   session.triggerDepth++

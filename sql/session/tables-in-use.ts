@@ -1,21 +1,18 @@
 /** The tables of a session's running queries, loops and triggers: what they call must not alter, empty or drop these. */
 import type { Oid } from '../../storage/keys/brand.ts'
-import type { PlannedStatement } from '../plan/plan.ts'
 
 interface Use {
   readonly reads: readonly Oid[]
   readonly writes: readonly Oid[]
-  /** Of a query. */
-  readonly command?: PlannedStatement['command'] | undefined
 }
 
 export class TablesInUse {
   readonly #uses: Use[] = []
 
   /** Gives the function that ends this use. */
-  begin({ reads, writes, command }: Use): () => void {
+  begin({ reads, writes }: Use): () => void {
     const uses = this.#uses
-    const use = { reads, writes, command }
+    const use = { reads, writes }
     uses.push(use)
     return () => {
       if (uses.at(-1) === use) uses.pop()
@@ -29,11 +26,6 @@ export class TablesInUse {
 
   isWritten(table: Oid): boolean {
     return this.#uses.some(({ writes }) => writes.includes(table))
-  }
-
-  /** Another object for each run of a query. */
-  get innermost(): Use | undefined {
-    return this.#uses.at(-1)
   }
 
   get mark(): number {

@@ -225,6 +225,8 @@ test.each([
   'DELETE FROM t; INSERT INTO t VALUES (11, 5)',
   'WITH gone AS (DELETE FROM t RETURNING id) INSERT INTO t SELECT id + 10, 5 FROM gone',
   'UPDATE t SET id = 99; INSERT INTO t VALUES (11, 5); DELETE FROM own',
+  'WITH left_it AS (UPDATE t SET id = 99 RETURNING id) INSERT INTO t SELECT 11, 5 FROM left_it; DELETE FROM own',
+  'INSERT INTO own VALUES (98, 5); UPDATE t SET id = CASE id WHEN 1 THEN 99 ELSE 11 END; DELETE FROM own',
   `MERGE INTO t USING (VALUES (1), (11)) s (id) ON t.id = s.id WHEN MATCHED AND n = 0 THEN UPDATE SET n = 1
      WHEN MATCHED THEN DELETE WHEN NOT MATCHED THEN INSERT VALUES (s.id, 5)`,
 ])('inserts that follow a delete in another partition still add up: %s', async (sql) => {
@@ -234,4 +236,15 @@ test.each([
   for (const node of [a, b]) await node.sql(sql)
   await inSync(a)
   expect(await agreed([a, b], 'TABLE t')).toEqual([[11, 10]])
+})
+
+test('a counter counts once where MERGE moves its row', async () => {
+  const [a, b] = await pair(PARTITIONED)
+  await a.sql('INSERT INTO t VALUES (1, 100)')
+  await inSync(a)
+  for (const node of [a, b])
+    await node.sql(`MERGE INTO t USING (VALUES (1), (12)) s (id) ON t.id = s.id
+      WHEN MATCHED THEN UPDATE SET id = 11 WHEN NOT MATCHED THEN INSERT VALUES (s.id, 5)`)
+  await inSync(a)
+  expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('11,100 12,10')
 })

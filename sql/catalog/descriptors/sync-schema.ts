@@ -10,7 +10,7 @@ export const SYNC_SCHEMA = 'alopex_sync'
 export const SYNC_VERSION = 1
 /** Its arguments: the table's name among peers, its Declaration as JSON, the columns of its key. */
 export const SYNC_TRIGGER = 'alopex_sync'
-/** Its TG_NAME for the delete and the insert of a row that goes to another partition (routines/sync-moves.ts). */
+/** Its TG_NAME for the delete and the insert of a row that goes to another partition: they are one row, whose counters count once. */
 export const SYNC_MOVE = 'alopex_sync move'
 /** The name among peers of the table of keys and values. */
 export const STORE = 'alopex_sync.store'

@@ -42,7 +42,7 @@ import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWrite
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
 import { endingsOf } from './statement-end.ts'
-import type { Happened, TriggerRun } from './triggers.ts'
+import { type Happened, type TriggerRun, tellsSync } from './triggers.ts'
 
 type Event =
   | Happened
@@ -75,6 +75,8 @@ export class ForeignQueue {
   #named: RelationRow | undefined
   /** The row that is being inserted comes from another partition. */
   isMoving = false
+  /** Sync is to be told that the moving row has left its partition. */
+  #hasDeparted = false
   #events: Event[] = []
   /** So many of them have been looked at early, and wait for the end. */
   #kept = 0
@@ -126,7 +128,9 @@ export class ForeignQueue {
     const first = this.#events.length
     for (const constraint of writer.foreignKeys)
       if (this.#fires(writer, constraint, 'child-insert')) this.#child(writer, constraint, key, row)
-    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row))
+    const happened = this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row)
+    const arrives = this.isMoving && this.#hasDeparted && tellsSync(happened)
+    this.#tellAround(first, arrives ? { ...happened, isMove: true } : happened)
     if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
   }
 
@@ -170,7 +174,10 @@ export class ForeignQueue {
     for (const { table, constraint } of writer.referencing)
       if ((!moves || constraint.parent === undefined) && this.#fires(writer, constraint, 'parent-delete'))
         this.#parent(this.#foreignKey(table, constraint), old, undefined)
-    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined))
+    const happened = this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined)
+    const departs = moves && tellsSync(happened)
+    this.#hasDeparted = departs
+    this.#tellAround(first, departs ? { ...happened, isMove: true } : happened)
     if (!moves) this.#gather(writer, 'delete', old, undefined)
   }
 

@@ -11,7 +11,7 @@
 
 import { namesSystemColumns } from '../../catalog/builtin/system-columns.ts'
 import type { Catalog, RelationRow, TriggerOperation, TriggerRow } from '../../catalog/catalog.ts'
-import { SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
+import { SYNC_MOVE, SYNC_TRIGGER } from '../../catalog/descriptors/sync-schema.ts'
 import type { CatalogCallContext } from '../../catalog/functions/call-context.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { carriedRow, type Origin, originOf } from '../../catalog/types/carried.ts'
@@ -43,7 +43,12 @@ export interface Happened {
   readonly row: number | undefined
   readonly changes: Changes | undefined
   readonly versions: Versions | undefined
+  /** Sync is told that it is one half of a move between partitions. */
+  readonly isMove?: true
 }
+
+export const tellsSync = (happened: Happened | undefined): happened is Happened =>
+  happened?.triggers.some(({ trigger }) => trigger.name === SYNC_TRIGGER) === true
 
 /** What an operation has done to the table's rows until its statement triggers are told: the transition tables. */
 interface Changes {
@@ -249,15 +254,17 @@ export class TriggerRun {
   }
 
   *tell(happened: Happened): Generator<Pause, void, undefined> {
-    const { triggers, operation, changes, versions } = happened
+    const { triggers, operation, changes, versions, isMove } = happened
     const old = happened.old === undefined ? undefined : this.#noted!.at(happened.old)
     const row = happened.row === undefined ? undefined : this.#noted!.at(happened.row)
     const isStatement = old === undefined && row === undefined
     if (isStatement && this.#statement.ended.get(operation) !== happened) return
     // Later changes are another statement's to those who read them.
     if (isStatement) this.#statement.changes.delete(operation)
-    for (const { trigger } of triggers)
-      yield* this.#call(trigger, operation, old, row, transitionsOf(trigger, changes, this.#origin), versions)
+    for (const { trigger } of triggers) {
+      const told = isMove && trigger.name === SYNC_TRIGGER ? asMove(trigger) : trigger
+      yield* this.#call(told, operation, old, row, transitionsOf(trigger, changes, this.#origin), versions)
+    }
   }
 
   /** A generated column is, when a source of it is assigned, or when a trigger may change any. */
@@ -339,6 +346,12 @@ export class TriggerRun {
     counted.totalMs += performance.now() - began
     return answer
   }
+}
+
+const moveTriggers = new WeakMap<TriggerRow, TriggerRow>()
+function asMove(trigger: TriggerRow): TriggerRow {
+  if (!moveTriggers.has(trigger)) moveTriggers.set(trigger, { ...trigger, name: SYNC_MOVE })
+  return moveTriggers.get(trigger)!
 }
 
 const occasions = new WeakMap<TriggerRow, Map<TriggerOperation, Occasion>>()
