@@ -76,6 +76,8 @@ export interface SpanOptions {
   /** false: the other cores have work already, none is to read ahead. */
   readonly ahead?: boolean
   readonly itinerary?: Itinerary | undefined
+  /** Where `isPlain`: it may give deletion marks and other moments' versions too, in place of stepping over them. */
+  readonly versions?: boolean
 }
 
 export type Isolation = 'read-committed' | 'repeatable-read' | 'serializable'

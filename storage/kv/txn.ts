@@ -417,9 +417,11 @@ export class KvTxn extends SnapshotHolder implements Txn {
   }
 
   scan({ from, to }: Span, options?: SpanOptions): Scanner {
+    const { isPlain } = this
+    if (isPlain && options?.versions === true)
+      return this.#scan({ from, to, at: this.#store.range.visible, versions: true }, undefined)
     const at = this.snapshot
     const reverse = options?.reverse ?? false
-    const { isPlain } = this
     const countOnly = isPlain && options?.countOnly === true
     const valueBytes = isPlain ? options?.valueBytes : undefined
     const ahead = options?.ahead ?? true

@@ -1,5 +1,6 @@
 /** Values whose terms say less than the values do: an index still finds the rows that a scan finds. */
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
+import { openEmbedded } from '../session/embedded.ts'
 import { type Database, openDatabaseOver } from '../vector/database.ts'
 
 let database: Database
@@ -46,4 +47,23 @@ test('arrays of rows with a field under a nondeterministic collation', async () 
     create type tag as (name text collate loose)`)
   for (const operator of ['&&', '@>', '<@', '='])
     expect(await found(`values ('{(a)}'::tag[]), ('{(A)}'), ('{(b)}')`, 'gin (v)', `v ${operator} '{(a)}'`)).toBe(2)
+})
+
+test.each([
+  [5000, 'COMMIT'],
+  [1000, '40001'],
+])('two serializable bookings of a new length, at 1000 and %i: %s', async (second, outcome) => {
+  const db = await openEmbedded()
+  onTestFinished(() => db.close())
+  await db.ask(`create table t (r int8range); create index on t using gist (r);
+    insert into t select int8range(i * 10, i * 10 + 3) from generate_series(1, 600) i`)
+  const places = Object.entries({ a: 1000, b: second }).map(([name, at]) => [name, `int8range(${at}, ${at + 100})`])
+  for (const [name, range] of places)
+    await db.ask(
+      `begin isolation level serializable; set enable_seqscan = off; select count(*) from t where r && ${range}`,
+      name,
+    )
+  for (const [name, range] of places) await db.ask(`insert into t values (${range})`, name)
+  expect(await db.ask('commit', 'a')).toContain('COMMIT')
+  expect(await db.ask('commit', 'b')).toContain(outcome)
 })

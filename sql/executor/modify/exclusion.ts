@@ -18,7 +18,7 @@ import { type SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import { bindNullSafe, type Callable } from '../expression/functions.ts'
 import type { Execution } from '../operator.ts'
-import { inUse } from '../scan/levels.ts'
+import { everyLevel, inUse } from '../scan/levels.ts'
 import { inAll, LOOSE, type Searching } from '../scan/term-search.ts'
 import type { IndexRun } from './modify-rows.ts'
 import type { TableWriter } from './modify-table.ts'
@@ -224,11 +224,9 @@ function* spansOf(column: Key, search: Search, scan: Scan | undefined): Iterable
     case 'span':
       if (search.from < search.to) yield { from: (column + search.from) as Key, to: (column + search.to) as Key }
       return
-    case 'levels': {
-      const all = () => Array.from({ length: search.count }, (_, level) => search.at(level))
-      for (const part of scan === undefined ? all() : inUse(column, search, scan)) yield* spansOf(column, part, scan)
+    case 'levels':
+      for (const part of scan ? inUse(column, search, scan) : everyLevel(search)) yield* spansOf(column, part, scan)
       return
-    }
     case 'and':
       return yield* spansOf(column, search.parts[0]!, scan)
     case 'or':

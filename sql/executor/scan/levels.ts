@@ -15,6 +15,8 @@ type Levels = Extract<Search, { kind: 'levels' }>
 /** By what the keys of all levels begin with. Only a hint: the other levels are looked at too. */
 const seen = new LRUCache<string, Set<number>>({ max: 1000 })
 
+export const everyLevel = (levels: Levels): Search[] => Array.from({ length: levels.count }, (_, at) => levels.at(at))
+
 /** The searches that may find something. `column`: the prefix of one column's terms. */
 export function* inUse(column: string, levels: Levels, scan: (span: Span) => Scanner): Iterable<Search> {
   const prefix = column + levels.label

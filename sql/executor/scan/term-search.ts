@@ -14,7 +14,7 @@ import { PAGE_HEADER_BYTES, type Page, type Span, type Txn } from '../../../stor
 import type { Search } from '../../access/methods/terms.ts'
 import { unpack } from '../../access/packs.ts'
 import { viewOf } from '../../access/row.ts'
-import { inUse } from './levels.ts'
+import { everyLevel, inUse } from './levels.ts'
 
 /** A row's key without the table's prefix, or its number in the packs. */
 type RowName = string | number
@@ -107,8 +107,11 @@ export function* searchTerms<T extends RowName>(
       const span = { from: (column + search.from) as Key, to: (column + search.to) as Key }
       return span.from < span.to ? repeated(part.sorted(yield* rowsIn(txn, part, span, column.length)), 1) : []
     }
-    case 'levels':
-      return yield* inSome(part, each([...inUse(column, search, (span) => txn.scan(span))]), 1)
+    case 'levels': {
+      // A look at whole levels would step over all own removals, and count as a read of them.
+      const look = (span: Span) => txn.scan(span, { versions: true, ahead: false })
+      return yield* inSome(part, each(txn.isPlain ? [...inUse(column, search, look)] : everyLevel(search)), 1)
+    }
     case 'some':
       return yield* inSome(part, each(search.parts), search.count)
     case 'or':
