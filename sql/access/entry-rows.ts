@@ -10,7 +10,7 @@
 import type { Oid } from '../../storage/keys/brand.ts'
 import { TAG } from '../../storage/keys/encode.ts'
 import { invariant } from '../../storage/keys/invariant.ts'
-import { PAGE_HEADER_BYTES, type Page } from '../../storage/kv/kv.ts'
+import { PAGE_HEADER_BYTES, type Page, setU32 } from '../../storage/kv/kv.ts'
 import type { Catalog, IndexKey, RelationRow } from '../catalog/catalog.ts'
 import { OID } from '../types/oids.ts'
 import { clusteredIndex, entryPrefix, rowPrefix } from './keys.ts'
@@ -135,7 +135,7 @@ export function rowsOfEntries(way: EntryRows, { buffer: from, bytes, count }: Pa
     to[row] = slotCount
     to[row + 1] = slotCount >> 8
     end = writeColumns(way, from, to, row, row + headBytes)
-    writeWord(to, record + 4, end - row)
+    setU32(to, record + 4, end - row)
   }
   return { buffer: to, bytes: end, count }
 }
@@ -173,7 +173,7 @@ function writeColumns({ columns, slotBytes }: EntryRows, from: Buffer, to: Buffe
       to[place + last] = from[start + 1]! ^ flip ^ 0x80
     } else {
       // A value begins where the slot before it says that its own ends.
-      if (slot.before !== lastVariable) writeWord(to, base + slot.before, end - variable)
+      if (slot.before !== lastVariable) setU32(to, base + slot.before, end - variable)
       lastVariable = slot.offset
       const isText = form === TEXT
       let bits = 0
@@ -184,15 +184,8 @@ function writeColumns({ columns, slotBytes }: EntryRows, from: Buffer, to: Buffe
         // Its escape follows.
         if (byte === 0 && isText) i++
       }
-      writeWord(to, place, (end - variable) | (isText && bits < 0x80 ? ASCII : 0))
+      setU32(to, place, (end - variable) | (isText && bits < 0x80 ? ASCII : 0))
     }
   }
   return end
-}
-
-function writeWord(to: Buffer, at: number, word: number): void {
-  to[at] = word
-  to[at + 1] = word >> 8
-  to[at + 2] = word >> 16
-  to[at + 3] = word >> 24
 }

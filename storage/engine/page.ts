@@ -24,6 +24,14 @@ export function u32(buffer: Uint8Array, offset: number): number {
   )
 }
 
+/** Quicker than Buffer's own, which checks its arguments. */
+export function setU32(buffer: Uint8Array, offset: number, word: number): void {
+  buffer[offset] = word
+  buffer[offset + 1] = word >>> 8
+  buffer[offset + 2] = word >>> 16
+  buffer[offset + 3] = word >>> 24
+}
+
 const keyStart = (offset: number) => offset + PAGE_HEADER_BYTES
 export const valueStart = (buffer: Uint8Array, offset: number) => offset + PAGE_HEADER_BYTES + u32(buffer, offset)
 export const valueBytes = (buffer: Uint8Array, offset: number) => u32(buffer, offset + 4)

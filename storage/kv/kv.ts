@@ -22,7 +22,7 @@ import type { PreparedTxn } from './prepared.ts'
 
 export type { Found, Page, Scanner } from '../engine/engine.ts'
 export { PAGE_HEADER_BYTES, VALUE_BYTES_MAX } from '../engine/engine.ts'
-export { nextRow, rowKey, rowTimestamp, valueStart } from '../engine/page.ts'
+export { nextRow, rowKey, rowTimestamp, setU32, valueStart } from '../engine/page.ts'
 /** Lock modes and their conflicts are mvcc's; SQL names them through this door. */
 export type { LockStrength, TableLockMode, WaitPolicy } from '../mvcc/lock-modes.ts'
 export { modeTitle, TABLE_LOCK_MODES } from '../mvcc/lock-modes.ts'

@@ -8,7 +8,7 @@
  */
 
 import { type Entries, type Found, PAGE_HEADER_BYTES, type Page, type Scanner } from '../engine/engine.ts'
-import { nextRow, rowKey, rowTimestamp, u32, valueStart } from '../engine/page.ts'
+import { nextRow, rowKey, rowTimestamp, setU32, u32, valueStart } from '../engine/page.ts'
 import type { Key, Timestamp } from '../keys/brand.ts'
 import { beneath } from './beneath.ts'
 import type { Position, WriteBuffer } from './write-buffer.ts'
@@ -36,13 +36,6 @@ function copy(from: Buffer, start: number, end: number, to: Buffer, at: number):
   else for (let i = start, j = at; i < end; i++, j++) to[j] = from[i]!
 }
 
-function putWord(to: Buffer, at: number, word: number): void {
-  to[at] = word
-  to[at + 1] = word >>> 8
-  to[at + 2] = word >>> 16
-  to[at + 3] = word >>> 24
-}
-
 /** A page being put together from stored rows and buffered entries. */
 export class MergedPage {
   /** None until a row comes: most scans meet no own write, and a buffer costs as much as a short scan. */
@@ -67,10 +60,10 @@ export class MergedPage {
     const valueLength = writes.valueLength(entry)
     const at = this.#reserve(PAGE_HEADER_BYTES + keyLength + valueLength)
     const to = this.buffer
-    putWord(to, at, keyLength)
-    putWord(to, at + 4, valueLength)
-    putWord(to, at + 8, OWN_LOW)
-    putWord(to, at + 12, OWN_HIGH)
+    setU32(to, at, keyLength)
+    setU32(to, at + 4, valueLength)
+    setU32(to, at + 8, OWN_LOW)
+    setU32(to, at + 12, OWN_HIGH)
     const start = writes.keyStart(entry)
     copy(writes.bufferOf(entry), start, start + keyLength + valueLength, to, at + PAGE_HEADER_BYTES)
     this.count++
