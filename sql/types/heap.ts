@@ -2,11 +2,12 @@
  * A statement that has outgrown the process's memory ends with 53200, before the engine would end the process and every session
  * with it. Long work asks every few milliseconds (deadline.ts, the executor's slices); short statements never do.
  *
- *     ├── live ──┼── garbage ──┤ used            refused   full
- *     0 ─────────────────────────────────────────── 0.8 ── 1
+ *     ├── live ──┼── garbage ──┤ used     refused if it lives   collected   full
+ *     0 ─────────────────────────────────────── 0.7 ────────────── 0.8 ───── 1
  *
- * V8 collects before the heap has grown halfway from what lives to its limit: so much in use means that most of it lives. What a
- * refused statement held is collected at once, so that others are not refused for it.
+ * Nobody is refused for garbage: rows that were just written to a file, or an earlier statement's, may still fill the heap. The gap
+ * between the two marks keeps work that nearly fits from doing nothing but collect. What a refused statement held is collected at
+ * once, so that others are not refused for it.
  *
  * The other threads count all heaps together, and what they refuse goes back to the sessions' thread. That one counts only its own:
  * no statement fails for having had threads.
@@ -15,7 +16,9 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { sqlError } from './error.ts'
 
-const REFUSED_FROM = 0.8
+const FULL_FROM = 0.8
+/** What a collection has to gain below the mark at which it was made. */
+const GAIN_MIN = 0.1
 const TIGHT_FROM = 0.3
 const SCARCE_FROM = 0.5
 const TAKEN_UP_TO = 0.75
@@ -27,6 +30,8 @@ const WASTE_MAX = 1.5
 const PAGES_WEIGHT = 0.9
 /** By then a refused statement has let go of what it held. */
 const LET_GO_MS = 100
+/** Until then others may go so far beyond their mark. */
+const GRACE = 0.15
 let isCollecting = false
 const MB = 2 ** 20
 /** Another thread that has no more than this is not why the heaps are full. */
@@ -60,13 +65,27 @@ export function measureHeap(): { readonly used: number; readonly limit: number }
 
 /** For what arrives from outside of any statement's work: it stops short of where statements are refused. */
 export function hasRoomFor(bytes: number): boolean {
-  const { used, limit } = measureHeap()
-  if (used + bytes < TAKEN_UP_TO * limit) return true
-  setTimeout(collect, LET_GO_MS).unref()
-  return false
+  return fits(bytes, TAKEN_UP_TO)
 }
 
 let shareUsed = 0
+
+/** Whether the heap stays below a share of its limit with so many bytes more. If not, somebody is about to be refused. */
+function fits(bytes: number, share: number): boolean {
+  const { used, limit } = measureHeap()
+  shareUsed = used / limit
+  if (used + bytes < share * limit) return true
+  if (isCollecting) return used + bytes < (share + GRACE) * limit
+  const room = (share - GAIN_MIN) * limit - bytes
+  if (room > 0 && collected() < room) return true
+  isCollecting = true
+  setTimeout(() => {
+    collected()
+    isCollecting = false
+  }, LET_GO_MS).unref()
+  return false
+}
+
 /** As it was last checked: whoever can do without holding wide rows had better. */
 export const isHeapTight = (): boolean => shareUsed > TIGHT_FROM
 /** Tighter still: what might be shared has to count as if it were not. */
@@ -74,14 +93,9 @@ export const isHeapScarce = (): boolean => shareUsed > SCARCE_FROM
 
 /** `wanted`: the bytes of what is about to be made in one go. */
 export function checkHeap(wanted = 0): void {
-  const { used: present, limit } = measureHeap()
-  shareUsed = present / limit
-  const used = present + wanted
-  if (used < REFUSED_FROM * limit || (isCollecting && used < 0.95 * limit)) return
-  if (!isCollecting) setTimeout(collect, LET_GO_MS).unref()
-  isCollecting = true
+  if (fits(wanted, FULL_FROM)) return
   throw sqlError('53200', 'out of memory', {
-    detail: `The server's heap of ${Math.round(limit / MB)} MB is nearly full.`,
+    detail: `The server's heap of ${Math.round(measureHeap().limit / MB)} MB is nearly full.`,
     hint: 'Have the statement work on fewer rows at once, or start the server with NODE_OPTIONS=--max-old-space-size=MB.',
   })
 }
@@ -99,12 +113,12 @@ export function checkHeapOften(): void {
 }
 
 let gc: (() => void) | undefined
-function collect(): void {
+/** What is in use after a full collection. */
+function collected(): number {
   if (gc === undefined) {
     setFlagsFromString('--expose-gc')
     gc = runInNewContext('gc') as () => void
   }
   gc()
-  measureHeap()
-  isCollecting = false
+  return measureHeap().used
 }
