@@ -49,6 +49,9 @@ const HALF_KEYED = `SELECT c.oid FROM pg_class c, pg_index, generate_series(0, i
 const IDENTITY = `SELECT system_identifier || ' ' || current_database() AS identity FROM pg_control_system()`
 /** The subscriptions here that have tables, other than that of the revision $1. */
 const OTHERS = `FROM ${SUBSCRIPTIONS} WHERE revision <> $1 AND tables::text <> 'null'`
+/** The publisher's log soon grows past the position again, and then nothing shows it: so this error stays until ENABLE. */
+const WENT_BACK =
+  "the publisher's log has gone back, as after a restore, and its next changes would be passed over: make the subscription anew"
 
 interface Place {
   readonly database: string
@@ -62,6 +65,7 @@ interface Subscription {
   readonly slot: string
   readonly tables: readonly FollowedTable[]
   readonly position: string | null
+  readonly lastError: string | null
 }
 
 interface Other extends Pick<Subscription, 'name' | 'connection' | 'tables'> {
@@ -148,6 +152,17 @@ export class Subscriptions {
   }
 }
 
+/** Throws unless the slot gives all that follows the position. Of a slot that is not there, the publisher tells by itself. */
+async function checkPosition(publisher: pg.Client, slot: string, position: Position): Promise<void> {
+  const text = `SELECT confirmed_flush_lsn AS confirmed FROM pg_replication_slots WHERE slot_name = ${literal(slot)}`
+  const confirmed = (await publisher.query<{ confirmed: string | null }>(text)).rows[0]?.confirmed ?? null
+  if (confirmed === null) return
+  if (readPosition(confirmed) > position)
+    throw new Error(`somebody else has read changes from the slot "${slot}", which may be missing here`)
+  const { rows } = await publisher.query<{ xlogpos: string }>('IDENTIFY_SYSTEM')
+  if (readPosition(rows[0]!.xlogpos) < position) throw new Error(WENT_BACK)
+}
+
 class Subscriber {
   readonly #openHere: () => Promise<pg.Client>
   readonly #revision: string
@@ -203,11 +218,13 @@ class Subscriber {
   /** Until the subscription is altered or dropped, or several transactions fail together. */
   async #follow(): Promise<void> {
     const here = this.#kept(await this.#openHere())
-    const text = `SELECT name, connection, publications, slot, tables, position::text FROM ${SUBSCRIPTIONS} WHERE revision = $1`
+    const text = `SELECT name, connection, publications, slot, tables, position::text, last_error AS "lastError"
+      FROM ${SUBSCRIPTIONS} WHERE revision = $1`
     const [subscription] = (await here.query<Subscription>(text, [this.#revision])).rows
     if (subscription === undefined) return
     const { name, connection, publications, slot } = subscription
     this.#name = name
+    if (subscription.lastError === WENT_BACK) throw new Error(WENT_BACK)
     const own = new Map((await readTables(here, ['r', 'p'])).map((table) => [nameOf(table), table]))
     // One that is renamed there is waited for here by its new name.
     const tableOf = (there: Relation): Table => fitted(there, own.get(nameOf(there)))
@@ -221,9 +238,7 @@ class Subscriber {
     const { position, tables } = copied
     await here.query('SET alopex.replica_applies_rows = on')
     const publisher = await this.#call(connection, true)
-    const confirmed = `SELECT FROM pg_replication_slots WHERE slot_name = ${literal(slot)} AND confirmed_flush_lsn > '${positionText(position)}'`
-    if ((await publisher.query(confirmed)).rowCount === 1)
-      throw new Error(`somebody else has read changes from the slot "${slot}", which are missing here`)
+    await checkPosition(publisher, slot, position)
     const halfKeyed = new Set((await publisher.query<{ oid: number }>(HALF_KEYED)).rows.map(({ oid }) => oid))
     const ofOthers = new Map<number, string>()
     for (const other of others)

@@ -195,7 +195,7 @@ async function alter(ddl: Ddl, node: AlterSubscriptionStmt): Promise<string> {
       throw notSupported('enabling a subscription that was made with connect = false', {
         hint: 'Drop it, and create it anew.',
       })
-    await update(ddl, name, `enabled = ${isEnabled}`)
+    await update(ddl, name, isEnabled ? 'enabled = true, last_error = NULL' : 'enabled = false')
   } else if (kind === 'ALTER_SUBSCRIPTION_CONNECTION') {
     connectionOptions(conninfo)
     await update(ddl, name, `connection = ${quoteLiteral(conninfo)}`)
