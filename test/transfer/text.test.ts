@@ -217,6 +217,12 @@ test.each([
   expect(rows.map((row) => ({ row }))).toEqual(await opened.query('SELECT origin::text AS row FROM origin'))
 })
 
+test('lines that quotes may have joined by chance are named', async () => {
+  const said = async (text: string) => describe(await understand(fileOf(text), {}, QUIET))
+  expect(await said('id\ttext\n1\tplain\n2\t"So it\n3\tgoes\n4\ton"\n')).toContain('stand in quotes: 1, in line 3')
+  expect(await said('id\ttext\n1\tplain\n2\t"So it\ngoes on"\n')).not.toContain('stand in quotes')
+})
+
 test('what is left out, or taken for NULL, is counted', async () => {
   const text = 'a,b\nx,\\N\n,\n"",""\n\n,\n'
   expect((await load(text)).rows).toEqual(['(x,)', '("","")'])

@@ -8,7 +8,7 @@ const ORDERS = { dmy: 'days before months', mdy: 'months before days', ymd: 'yea
 const CELL_WIDTH = 24
 
 export function describe(understood: Understood): string {
-  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks, nothings } = understood
+  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks, nothings, joined } = understood
   const { separator, header, above } = layout
   const has = (...types: readonly string[]): boolean => columns.some(({ type }) => types.includes(type))
   const said = [
@@ -25,6 +25,8 @@ export function describe(understood: Understood): string {
   if (marks.count > 0) lines.push(`cells with ${NULL_MARK} are taken for NULL: ${tallied(marks)}`)
   if (nothings.count > 0)
     lines.push(`cells like N/A or - among numbers, dates or booleans are taken for NULL: ${tallied(nothings)}`)
+  if (joined.count > 0)
+    lines.push(`lines that look like rows are taken for one cell, as they stand in quotes: ${tallied(joined)}`)
   const table = columns.map(({ name, type, typeThere }, i) => [
     name,
     typeThere ?? type,

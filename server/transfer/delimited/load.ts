@@ -46,6 +46,8 @@ export interface Understood {
   readonly marks: Tally
   /** Cells like N/A, outside columns of text: NULL too. */
   readonly nothings: Tally
+  /** Rows with a cell whose lines would be rows without its quotes. */
+  readonly joined: Tally
 }
 export interface Tally {
   count: number
@@ -91,6 +93,7 @@ export async function understand(
   const isText = own.map((column) => column !== undefined && TEXT_TYPE.test(column.baseType ?? column.type))
   const blanks: Tally = { count: 0, firstLine: 0 }
   const marks: Tally = { count: 0, firstLine: 0 }
+  const joined: Tally = { count: 0, firstLine: 0 }
   const nothings = names.map((): Tally => ({ count: 0, firstLine: 0 }))
   const study = new TableStudy(layout.width)
   const first: string[][] = []
@@ -102,6 +105,7 @@ export async function understand(
     for (let i = 0; i < fields.length; i++)
       if (fields[i] === NULL_MARK && isMissing(NULL_MARK, inQuotes.includes(i), layout)) note(marks, line)
       else if (i < nothings.length && fields[i]!.trim() !== '' && isNothing(fields[i]!)) note(nothings[i]!, line)
+    if (inQuotes.some((place) => mayHideRows(fields[place]!, layout))) note(joined, line)
     if (++rows <= SHOWN_ROWS) first.push(fields)
   }
   progress.end()
@@ -123,6 +127,7 @@ export async function understand(
     keepsBlanks,
     blanks,
     marks,
+    joined,
     nothings: {
       count: nulled.reduce((sum, { count }) => sum + count, 0),
       firstLine: Math.min(...nulled.map(({ firstLine }) => firstLine)),
@@ -132,6 +137,12 @@ export async function understand(
 
 function note(tally: Tally, line: number): void {
   if (tally.count++ === 0) tally.firstLine = line
+}
+
+/** Whoever wrote the file may know nothing of quotes: one cell begins with one, and on a later line another ends with one. */
+function mayHideRows(cell: string, { separator, width, isExported }: Layout): boolean {
+  if (isExported || !/[\r\n]/.test(cell)) return false
+  return cell.split(separator).length - 1 === (cell.split(/\r\n|\r|\n/).length - 1) * (width - 1)
 }
 
 const isMissing = (cell: string, isQuoted: boolean, { hasTellingQuotes }: Layout): boolean =>
