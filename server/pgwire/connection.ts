@@ -455,7 +455,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     const maxRows = body.int32()
     body.finish()
     this.sink.begin(true, portal)
-    return this.#session!.execute(portal, Math.max(maxRows, 0), this.sink)
+    return this.#session!.execute(portal, Math.max(maxRows, 0), this.sink, this.#reader.nextType !== SYNC)
   }
 
   #describe(body: Body): MaybePromise<void> {

@@ -176,6 +176,11 @@ export class FrameReader {
     return undefined
   }
 
+  /** That of the message after the current one, if it has come with it. */
+  get nextType(): number | undefined {
+    return this.#position < this.#chunkEnd ? this.#chunk[this.#position] : undefined
+  }
+
   /** Bytes that follow the current message. For the check that nothing was sent in plain text before TLS. */
   get hasMore(): boolean {
     return this.backlog > 0

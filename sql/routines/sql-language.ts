@@ -327,9 +327,7 @@ function* lockTables(
 ): Generator<Pause, void, undefined> {
   const txn = session.transaction.ensure()
   if (session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, prepared.planned.writes)
-  const isAlone = session.kv.lockedObjects === 0 && session.transaction.block !== 'block'
   for (const { target, mode } of locksOf(session, prepared, args)) {
-    if (mode === 'access-share' && isAlone) continue
     const granted = txn.lockTarget(target, mode, 'wait')
     if (granted instanceof Promise) yield new Pause(granted)
   }

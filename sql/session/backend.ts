@@ -174,6 +174,8 @@ export abstract class Backend implements ContextHost {
   awaitsSync = false
   /** Inside a simple Query with several statements: they share one implicit transaction. */
   severalStatements = false
+  /** Inside an Execute that is not known to be the last before its Sync. */
+  isInPipeline = false
 
   constructor(server: Server, identity: Identity, settings: SessionSettings) {
     this.server = server
@@ -713,7 +715,7 @@ export abstract class Backend implements ContextHost {
     if (this.#whenIdle.length > 0 && this.transaction.block === 'idle') {
       for (const work of this.#whenIdle.splice(0)) work(this.sink ?? this.identity.options.idleSink)
     }
-    this.severalStatements = false
+    this.severalStatements = this.isInPipeline = false
     this.#interrupts.setTimeout(0)
     if (!now) {
       if (wasAtSync) this.watchIdling(true)

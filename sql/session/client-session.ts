@@ -97,8 +97,8 @@ export class ClientSession extends Backend implements Session {
   describePortal(name: string): MaybePromise<{ fields: readonly Field[] | undefined; formats: readonly Format[] }> {
     return this.extended.describePortal(name)
   }
-  execute(name: string, maxRows: number, sink: Sink): MaybePromise<void> {
-    return this.extended.execute(name, maxRows, sink)
+  execute(name: string, maxRows: number, sink: Sink, mayBeFollowed = false): MaybePromise<void> {
+    return this.extended.execute(name, maxRows, sink, mayBeFollowed)
   }
   closeStatement(name: string): void {
     this.extended.closeStatement(name)

@@ -335,7 +335,7 @@ export class ExtendedQuery implements NamedQueries {
     })
   }
 
-  execute(name: string, maxRows: number, sink: Sink): MaybePromise<void> {
+  execute(name: string, maxRows: number, sink: Sink, mayBeFollowed: boolean): MaybePromise<void> {
     return this.#session.guard(() => {
       if (this.#session.transaction.block === 'failed' && !this.#session.portals.has(name)) throw aborted()
       const portal = this.#portal(name)
@@ -343,6 +343,7 @@ export class ExtendedQuery implements NamedQueries {
       this.#session.transaction.refreshCatalog()
       this.#session.begin(statement.text, sink)
       this.#session.awaitsSync = true
+      this.#session.isInPipeline = mayBeFollowed
       this.#session.takeOver()
       this.#session.log.runs(statement, portal)
       if (statement.tag === 'List') {

@@ -778,12 +778,18 @@ export class Runner implements Runs {
 
   /** Shared locks on the tables of a statement, so that DDL waits for open transactions and they for it. */
   #lockTables({ prepared, parameters }: Portal): Promise<void> | undefined {
-    const { planned } = prepared!
-    const onlyReads = planned.writes.length === 0
-    // A single statement that reads at its snapshot is in nobody's way; it only waits for who has locked a table.
-    if (onlyReads && this.#session.transaction.block !== 'block' && this.#session.kv.lockedObjects === 0)
-      return undefined
+    if (this.#isLoneRead(prepared!) && this.#session.kv.lockedObjects === 0) return undefined
     return this.#lockFrom(locksOf(this.#session, prepared!, parameters), 0)
+  }
+
+  /**
+   * A transaction that is one query under one catalog is in nobody's way; it only waits for who has locked a table. Whatever else
+   * ran in it, a function's query or a next statement, might find the tables emptied or replaced.
+   */
+  #isLoneRead({ planned, callsRoutine }: PreparedQuery): boolean {
+    const { transaction, severalStatements, isInPipeline } = this.#session
+    const hasCompany = transaction.block === 'block' || severalStatements || isInPipeline || this.#inside > 0
+    return planned.writes.length === 0 && !callsRoutine && !hasCompany
   }
 
   /** One after the other: who waits for a table does not stand in the way of others at the next one. */

@@ -87,8 +87,8 @@ export interface Session {
   describePortal(
     name: string,
   ): MaybePromise<{ readonly fields: readonly Field[] | undefined; readonly formats: readonly Format[] }>
-  /** maxRows 0: all. Ends with sink.commandComplete, portalSuspended or emptyQuery. */
-  execute(portal: string, maxRows: number, sink: Sink): MaybePromise<void>
+  /** maxRows 0: all. Ends with sink.commandComplete, portalSuspended or emptyQuery. `mayBeFollowed`: by more than a Sync. */
+  execute(portal: string, maxRows: number, sink: Sink, mayBeFollowed?: boolean): MaybePromise<void>
   closeStatement(name: string): void
   closePortal(name: string): void
   /** Ends the implicit transaction (commits it, or rolls back after an error). */

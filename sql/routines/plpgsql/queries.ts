@@ -219,10 +219,11 @@ function inText<T>(fragment: Fragment, work: () => T): T {
 export function quickRow(frame: Frame, { prepared }: Planned, parameters: readonly Value[]): Row | undefined | 'more' {
   const { session } = frame
   const { point, unpopulated } = prepared
-  if (point === undefined || unpopulated !== undefined || session.kv.lockedObjects > 0) return 'more'
-  if (session.transaction.block === 'block') return 'more'
+  if (point === undefined || unpopulated !== undefined) return 'more'
   const txn = session.transaction.ensure()
   if (txn.hasBeneath) return 'more'
+  for (const { target, mode } of locksOf(session, prepared, parameters))
+    if (txn.lockTarget(target, mode, 'skip') === false) return 'more'
   if (frame.isVolatile || !txn.hasBegun) txn.beginStatement()
   return session.runner.lookUp(point, txn, parameters)
 }
@@ -324,8 +325,6 @@ export function* locked<F extends Asking>(
 ): Generator<Pause, Planned<F>, undefined> {
   const { session } = frame
   const { prepared, parameters = given } = planned
-  const { writes } = prepared.planned
-  if (writes.length === 0 && session.kv.lockedObjects === 0 && session.transaction.block !== 'block') return planned
   const txn = session.transaction.ensure()
   let waited = false
   for (const { target, mode } of locksOf(session, prepared, parameters)) {
