@@ -1,8 +1,9 @@
 /** node-postgres' client as a session of the store, wherever that is open: in this process, or behind another one's socket. */
 
+import type { Socket } from 'node:net'
 import { Stream } from 'node:stream'
 import pg from 'pg'
-import { HOLDS } from '../../sql/session/session.ts'
+import { A_LISTEN, HOLDS } from '../../sql/session/session.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { settingDefinition } from '../../sql/session/settings/definitions.ts'
 import { notSupported } from '../../sql/types/error.ts'
@@ -34,6 +35,16 @@ function queryWithoutSocket(this: Client, ...args: unknown[]): unknown {
   return Reflect.apply(pg.Client.prototype.query, this, args)
 }
 
+/** Of a socket to another process: it keeps the program alive until the answer has come, also where its session is at rest. */
+function queryBySocket(this: Client, ...args: unknown[]): unknown {
+  this.socket.ref()
+  return Reflect.apply(pg.Client.prototype.query, this, args)
+}
+function endBySocket(this: Client, ...args: unknown[]): unknown {
+  this.socket.ref()
+  return Reflect.apply(pg.Client.prototype.end, this, args)
+}
+
 export class Client extends pg.Client implements Target {
   /** Set by the pool. */
   declare release: (isBroken?: boolean) => void
@@ -54,6 +65,7 @@ export class Client extends pg.Client implements Target {
   #held: string | undefined
   /** The last queued statement, until it ends. One may have to ask for its parameters' types first, and none may overtake it. */
   #last: Promise<Outcome> | undefined
+  #isAtRest = false
 
   constructor(place: Pick<Place, 'find'>, { user, database, vectors, settings }: DatabaseOptions) {
     // A database that has moved lets in only who says this when connecting.
@@ -68,6 +80,23 @@ export class Client extends pg.Client implements Target {
       this.hasEnded = true
       this.loss ??= this.isInTransaction ? TRANSACTION : this.#held
     })
+    this.on('drain', () => {
+      if (this.#isAtRest) this.unref()
+    })
+  }
+
+  get socket(): Pick<Socket, 'ref' | 'unref'> {
+    return this.connection as unknown as Socket
+  }
+  /** The pool gives it out. */
+  ref(): void {
+    this.#isAtRest = false
+    this.socket.ref()
+  }
+  /** The pool has it back. The program may end by itself then, as when it has the store, unless it listens to another process. */
+  unref(): void {
+    this.#isAtRest = true
+    if (this.readyForQuery && this.#held !== A_LISTEN) this.socket.unref()
   }
 
   override connect(): Promise<pg.Client>
@@ -86,6 +115,7 @@ export class Client extends pg.Client implements Target {
       Object.assign(this, { connection: this.#local, query: queryWithoutSocket })
     } else {
       this.host = way.socket
+      Object.assign(this, { query: queryBySocket, end: endBySocket })
       // The store was opened with another's settings.
       const { connectionParameters: said } = this
       said.options = [...sessionOptions(this.#settings), said.options ?? ''].join(' ').trimStart()

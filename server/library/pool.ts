@@ -57,7 +57,12 @@ export class Pool extends pg.Pool implements Target {
   #hasWarned = false
 
   constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
-    super({ Client: Client.bind(undefined, place, options), max: options.sessions, idleTimeoutMillis: 0 })
+    super({
+      Client: Client.bind(undefined, place, options),
+      max: options.sessions,
+      idleTimeoutMillis: 0,
+      allowExitOnIdle: true,
+    })
     this.on('error', (_, client) => {
       this.#loss ??= (client as Client).loss
     })
@@ -88,8 +93,10 @@ export class Pool extends pg.Pool implements Target {
       this.#warnIfOpen(client)
       if (this.#inVain !== undefined) this.#cameBack(client)
       const goesOn = this.#pause === undefined || client.isInTransaction
-      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) this.#atHand = client
-      else this.#release(client)
+      if (this.#atHand === undefined && this.waitingCount === 0 && !this.ending && goesOn) {
+        this.#atHand = client
+        client.unref()
+      } else this.#release(client)
       return outcome
     } catch (error) {
       // It may be left in a failed transaction, or with a lock that the rest of the text would have given back.
@@ -176,6 +183,7 @@ export class Pool extends pg.Pool implements Target {
     const last = this.#atHand
     if (last?.holds === 'changed settings' && !last.isInTransaction && !last.hasEnded) {
       this.#atHand = undefined
+      last.ref()
       return last
     }
     return await new Promise<Client>((resolve, reject) => {

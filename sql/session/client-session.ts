@@ -12,7 +12,16 @@ import { ExtendedQuery } from './extended-query.ts'
 import { digestOf } from './nodes/signature.ts'
 import { Runner } from './run.ts'
 import type { Runs } from './runs.ts'
-import type { Field, Format, Lendable, MaybePromise, Session, Signature, Sink } from './session.ts'
+import {
+  A_LISTEN,
+  type Field,
+  type Format,
+  type Lendable,
+  type MaybePromise,
+  type Session,
+  type Signature,
+  type Sink,
+} from './session.ts'
 import { SimpleQuery } from './simple-query.ts'
 
 export class ClientSession extends Backend implements Session {
@@ -44,7 +53,7 @@ export class ClientSession extends Backend implements Session {
   holds(): string | undefined {
     const { tempNamespace } = this
     if (this.portals.named.size > 0) return 'an open cursor'
-    if (this.onDiscard.length > 0) return 'a LISTEN'
+    if (this.onDiscard.length > 0) return A_LISTEN
     if (
       tempNamespace !== 0 &&
       [...this.catalog.ownAll('relation')].some(({ namespace }) => namespace === tempNamespace)

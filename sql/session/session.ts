@@ -193,6 +193,7 @@ export interface Role {
 
 /** The parameter by which a library's session is told what it `holds`, whenever that changes. Empty: nothing. */
 export const HOLDS = 'alopex.holds'
+export const A_LISTEN = 'a LISTEN'
 
 export interface ConnectOptions {
   readonly user: string

@@ -274,6 +274,28 @@ test.skipIf(autoThreads() === 1)("queries' threads start without their program's
   expect(stdout).toBe('works')
 })
 
+test.for(['', 'await db.pool.end(); console.log(1)', 'await db.close(); console.log(1)'])(
+  'a guest ends by itself once it has all its answers: %s',
+  async (ending) => {
+    const server = await startAlopex()
+    onTestFinished(() => server.dispose())
+    const program = `
+      import { Database } from '${new URL('../../server/library/alopex.ts', import.meta.url).href}'
+      const db = await Database.open(${JSON.stringify(server.folder)})
+      await Promise.all([db.query('SELECT 1'), db.pool.query('SELECT 2'), db.query('SELECT 1 / 0').catch(() => {})])
+      await db.transaction((each) => each.query('SELECT pg_sleep(0.1)'))
+      await db.query('SELECT 3')
+      db.query('SELECT pg_sleep($1)', [0.2]).then(async () => { console.log(0); ${ending} })`
+    const { stdout } = await promisify(execFile)(process.execPath, [
+      '--import=tsx',
+      '--input-type=module',
+      '-e',
+      program,
+    ])
+    expect(stdout).toBe(ending === '' ? '0\n' : '0\n1\n')
+  },
+)
+
 test('a program joins a server that has the folder', async () => {
   const server = await startAlopex()
   onTestFinished(() => server.dispose())
