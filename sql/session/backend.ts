@@ -423,6 +423,9 @@ export abstract class Backend implements ContextHost {
   suspend(start: () => unknown, wait: Wait): unknown {
     return this.runner.suspend(start, wait)
   }
+  repeatableTime(now: number): number {
+    return this.runner.suspensions.time(now)
+  }
 
   setReadOnly(readOnly: boolean): void {
     if (!readOnly && this.server.isSnapshot)

@@ -64,6 +64,8 @@ export interface ContextHost {
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined>
   /** For functions that have to wait (pg_sleep, pg_advisory_lock): see suspend.ts. */
   suspend(start: () => unknown, wait: Wait): unknown
+  /** Where a wait has the statement run again: see there too. */
+  repeatableTime?(now: number): number
 }
 
 /** The session's own functions find it here. */
@@ -133,7 +135,8 @@ export class SessionContext implements SessionCallContext {
     return this.host.catalog.type(type)
   }
   clockTimestamp(): number {
-    return clockMicros()
+    const now = clockMicros()
+    return this.mustAnswer ? (this.host.repeatableTime?.(now) ?? now) : now
   }
 
   random(): number {

@@ -37,20 +37,21 @@ function currentSchemas(session: Backend, implicit: boolean): Value {
 /** A cancelled wait's timer is gone after at most so long. */
 const SLEEP_STEP_MS = 500
 
-function sleep(session: Backend, seconds: number): Value {
+function sleeping(session: Backend, seconds: number): Promise<string> | '' {
   if (!(seconds > 0)) return ''
   const until = performance.now() + seconds * 1000
-  const wait = (): Promise<string> =>
-    new Promise((resolve) => {
-      const step = (): void => {
-        const left = until - performance.now()
-        if (left <= 0 || session.waits.waiting !== 'Timeout') resolve('')
-        else setTimeout(step, Math.min(left, SLEEP_STEP_MS))
-      }
-      setTimeout(step, Math.min(seconds * 1000, SLEEP_STEP_MS))
-    })
-  return session.suspend(wait, 'Timeout') as Value
+  return new Promise((resolve) => {
+    const step = (): void => {
+      const left = until - performance.now()
+      if (left <= 0 || session.waits.waiting !== 'Timeout') resolve('')
+      else setTimeout(step, Math.min(left, SLEEP_STEP_MS))
+    }
+    setTimeout(step, Math.min(seconds * 1000, SLEEP_STEP_MS))
+  })
 }
+/** It counts as a wait even where its time has passed: in an evaluation that is repeated, the next one would take its answer. */
+const sleep = (session: Backend, seconds: number): Value =>
+  session.suspend(() => sleeping(session, seconds), 'Timeout') as Value
 const intervalSeconds = (interval: Interval): number =>
   (interval.months * 30 + interval.days) * 86_400 + Number(interval.micros) / 1e6
 
