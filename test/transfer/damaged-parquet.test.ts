@@ -87,3 +87,17 @@ test('an index for which pandas has written no column is named', async () => {
   writeFileSync(file, Buffer.from(parquetWriteBuffer({ columnData, kvMetadata: [{ key: 'pandas', value }] })))
   expect((await describeParquet(file)).unwritten).toEqual(['id'])
 })
+
+test('nanoseconds are cut towards the past, also before 1970', async () => {
+  const logical_type = { type: 'TIMESTAMP', isAdjustedToUTC: false, unit: 'NANOS' } as const
+  const schema = [
+    { name: 'root', num_children: 1 },
+    { name: 'at', type: 'INT64', repetition_type: 'REQUIRED', logical_type } as const,
+  ]
+  writeFileSync(file, Buffer.from(parquetWriteBuffer({ columnData: [{ name: 'at', data: [-1n, 1999n] }], schema })))
+  await db.execute(`CREATE TABLE moments (at timestamp); COPY moments FROM '${file}' (FORMAT parquet)`)
+  expect(await db.query('SELECT at::text FROM moments')).toEqual([
+    { at: '1969-12-31 23:59:59.999999' },
+    { at: '1970-01-01 00:00:00.000001' },
+  ])
+})

@@ -36,12 +36,15 @@ function int64(value: bigint): Int64 {
   return Number.isSafeInteger(number) ? number : value
 }
 
+/** The microsecond in which it lies, also before 1970. */
+const microsOf = (nanos: bigint): bigint => (nanos < 0n ? nanos - 999n : nanos) / 1000n
+
 const instant =
   (unit: keyof typeof MICROS_EACH) =>
   (raw: bigint): Value => {
     if (raw === INFINITE_MICROS) return Infinity
     if (raw === -INFINITE_MICROS) return -Infinity
-    const micros = unit === 'NANOS' ? raw / 1000n : raw * MICROS_EACH[unit]
+    const micros = unit === 'NANOS' ? microsOf(raw) : raw * MICROS_EACH[unit]
     return checkTimestamp(int64(micros - EPOCH))
   }
 const timeOfDay =
