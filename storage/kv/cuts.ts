@@ -22,6 +22,8 @@ export interface RangeState extends KeySpan, Cut {
   /** How long those have waited for its log, together. */
   readonly waitedMs?: number
   readonly placement?: Placement | undefined
+  /** A split or merge waits for it. */
+  readonly isAwaited?: boolean
 }
 
 export interface Cuts {
@@ -92,7 +94,11 @@ export class LocalCuts implements Cuts {
   ranges(): readonly RangeState[] {
     const router = this.#router
     if (router === undefined) return [{ id: rangeId(1), from: FIRST_KEY, to: LAST_KEY }]
-    return router.directory.ranges.map((range) => ({ ...range, ...router.trafficOf(range.id) }))
+    return router.directory.ranges.map((range) => ({
+      ...range,
+      ...router.trafficOf(range.id),
+      isAwaited: router.isAwaited(range.id),
+    }))
   }
 
   isAway(span: KeySpan): boolean {

@@ -103,6 +103,7 @@ export class Router implements RangeLog {
   /** Why nothing more is committed. */
   #ended: KvError | undefined
   #isClosing = false
+  readonly #awaited = new Set<RangeId>()
   readonly #repeating = new Set<number>()
 
   constructor(system: RangeLog, options: RouterOptions) {
@@ -444,8 +445,23 @@ export class Router implements RangeLog {
     return others.length === 0 || first!.whole().some((node) => others.every((far) => far.whole().includes(node)))
   }
 
-  /** Commits go on while the ranges come together. */
+  /** A split or merge waits for it. Whoever moved it now would undo that one's moves, and have its own undone. */
+  isAwaited(id: RangeId): boolean {
+    return this.#awaited.has(id)
+  }
+
   async #reshapeWhenReady(change: (directory: Directory) => Directory): Promise<boolean> {
+    const ids = givers(this.#directory, change(this.#directory)).map(({ id }) => id)
+    for (const id of ids) this.#awaited.add(id)
+    try {
+      return await this.#gatherAndReshape(change)
+    } finally {
+      for (const id of ids) this.#awaited.delete(id)
+    }
+  }
+
+  /** Commits go on while the ranges come together. */
+  async #gatherAndReshape(change: (directory: Directory) => Directory): Promise<boolean> {
     const giving = (): readonly RangeEntry[] => givers(this.#directory, change(this.#directory))
     for (let waitedMs = 0; ; waitedMs += SETTLE_MS) {
       // No group could be founded where these have lost their majority, and all commits would wait for it.

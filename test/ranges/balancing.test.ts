@@ -80,6 +80,25 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     await sql('drop table four, far')
   })
 
+  test('does not take apart what a merge by hand brings together', async () => {
+    await sql('create table gathered (id int primary key) with (alopex.replicas = 1)')
+    await sql('insert into gathered select generate_series(1, 1300)')
+    await sql("select alopex_split('gathered', i * 100) from generate_series(1, 12) i")
+    await untilTrue(`${AT_REST} and (select count(distinct members) > 1 from alopex_ranges('gathered'))`)
+    const MOVES =
+      "select count(*)::int from alopex_jobs where kind = 'move' and relations = 'gathered' and state <> 'failed'"
+    const [[before]] = (await sql(MOVES)) as [[number]]
+    expect(await sql("select alopex_merge('gathered')")).toEqual([[true]])
+    const [[after]] = (await sql(MOVES)) as [[number]]
+    // The balancer may have had a turn before it, and one since.
+    expect(after - before).toBeLessThanOrEqual(6)
+    expect(
+      await sql("select count(*)::int, (select count(*)::int from alopex_ranges('gathered')) from gathered"),
+    ).toEqual([[1300, 1]])
+    await sql('drop table gathered')
+    await untilTrue(AT_REST)
+  })
+
   test('keeps as many copies of other tables as a setting says', async () => {
     const copies = (count: number) => `(select bool_and(cardinality(members) = ${count}) from alopex_ranges('days'))`
     await sql('alter system set alopex.replication_factor = 4')

@@ -214,7 +214,7 @@ export class Census {
         isPlaced: placement !== undefined,
         isLed: leader !== undefined,
         arriving: holders.filter((node) => !members.includes(node)),
-        isBusy: !isSettled || steps.has(id) || known.bytes === undefined,
+        isBusy: !isSettled || steps.has(id) || state.isAwaited === true || known.bytes === undefined,
         isPinned: Date.now() < byHandAt + PINNED_MS && byHandAt >= (known.raisedAt ?? 0),
         isYoung: now - known.changedAt < youngMs,
         bytes: known.bytes ?? 0,
