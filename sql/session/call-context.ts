@@ -64,7 +64,7 @@ export interface ContextHost {
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined>
   /** For functions that have to wait (pg_sleep, pg_advisory_lock): see suspend.ts. */
   suspend(start: () => unknown, wait: Wait): unknown
-  /** Where a wait has the statement run again: see there too. */
+  /** A statement that runs again sees the same times: see there too. */
   repeatableTime?(now: number): number
 }
 
@@ -136,7 +136,7 @@ export class SessionContext implements SessionCallContext {
   }
   clockTimestamp(): number {
     const now = clockMicros()
-    return this.mustAnswer ? (this.host.repeatableTime?.(now) ?? now) : now
+    return this.host.repeatableTime?.(now) ?? now
   }
 
   random(): number {
