@@ -37,11 +37,11 @@ function queryWithoutSocket(this: Client, ...args: unknown[]): unknown {
 
 /** Of a socket to another process: it keeps the program alive until the answer has come, also where its session is at rest. */
 function queryBySocket(this: Client, ...args: unknown[]): unknown {
-  this.socket.ref()
+  this.socket?.ref()
   return Reflect.apply(pg.Client.prototype.query, this, args)
 }
 function endBySocket(this: Client, ...args: unknown[]): unknown {
-  this.socket.ref()
+  this.socket?.ref()
   return Reflect.apply(pg.Client.prototype.end, this, args)
 }
 
@@ -85,18 +85,19 @@ export class Client extends pg.Client implements Target {
     })
   }
 
-  get socket(): Pick<Socket, 'ref' | 'unref'> {
-    return this.connection as unknown as Socket
+  /** A closed one would put each `ref` off until it connects. */
+  get socket(): Pick<Socket, 'ref' | 'unref'> | undefined {
+    return this.hasEnded ? undefined : (this.connection as unknown as Socket)
   }
   /** The pool gives it out. */
   ref(): void {
     this.#isAtRest = false
-    this.socket.ref()
+    this.socket?.ref()
   }
   /** The pool has it back. The program may end by itself then, as when it has the store, unless it listens to another process. */
   unref(): void {
     this.#isAtRest = true
-    if (this.readyForQuery && this.#held !== A_LISTEN) this.socket.unref()
+    if (this.readyForQuery && this.#held !== A_LISTEN) this.socket?.unref()
   }
 
   override connect(): Promise<pg.Client>

@@ -52,8 +52,9 @@ export class ClientSession extends Backend implements Session {
 
   holds(): string | undefined {
     const { tempNamespace } = this
-    if (this.portals.named.size > 0) return 'an open cursor'
+    // First: it keeps a guest program running.
     if (this.onDiscard.length > 0) return A_LISTEN
+    if (this.portals.named.size > 0) return 'an open cursor'
     if (
       tempNamespace !== 0 &&
       [...this.catalog.ownAll('relation')].some(({ namespace }) => namespace === tempNamespace)
