@@ -31,6 +31,7 @@ import type { Int64, Row, Value } from '../types/value.ts'
 import { type ContextHost, clockMicros, microsAt, SessionContext } from './call-context.ts'
 import type { DdlEvent } from './ddl-event.ts'
 import { Interrupts, termination } from './interrupts.ts'
+import type { KeptLocks } from './kept-locks.ts'
 import type { Cluster } from './nodes/cluster.ts'
 import { checkCommit, checkSequenceChange, type SequenceChange } from './nodes/commit-gate.ts'
 import { Leftovers } from './nodes/leftovers.ts'
@@ -176,6 +177,7 @@ export abstract class Backend implements ContextHost {
   severalStatements = false
   /** Inside an Execute that is not known to be the last before its Sync. */
   isInPipeline = false
+  keptLocks: KeptLocks | undefined
 
   constructor(server: Server, identity: Identity, settings: SessionSettings) {
     this.server = server
@@ -420,8 +422,8 @@ export abstract class Backend implements ContextHost {
   undoAtRestart(opposite: () => void): void {
     this.transaction.lasting.note(this.queryStart, this.transaction.txn?.id, opposite)
   }
-  suspend(start: () => unknown, wait: Wait): unknown {
-    return this.runner.suspend(start, wait)
+  suspend(start: () => unknown, wait: Wait, subject?: string): unknown {
+    return this.runner.suspend(start, wait, subject)
   }
   repeatableTime(now: number): number {
     return this.runner.suspensions.time(now)
@@ -707,6 +709,8 @@ export abstract class Backend implements ContextHost {
     this.transaction.statementEnded()
     if (this.#reloads !== undefined) this.reloadSettings(this.#reloads)
     this.tablesInUse.release()
+    this.keptLocks?.settle(this.kv, this.pid)
+    this.keptLocks = undefined
     if (this.stopped.size > 0) {
       for (const each of this.stopped) each.return(undefined)
       this.stopped.clear()

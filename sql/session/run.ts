@@ -205,9 +205,9 @@ export class Runner implements Runs {
     }
   }
 
-  suspend(start: () => unknown, wait: Wait): unknown {
+  suspend(start: () => unknown, wait: Wait, subject?: string): unknown {
     const { retry } = this.#session.context
-    if (retry === undefined || this.#session.mustAnswer) return this.#suspensions.call(start, wait)
+    if (retry === undefined || this.#session.mustAnswer) return this.#suspensions.call(start, wait, subject)
     const calls = (retry.calls ??= new Calls())
     if (calls.knows('wait')) return calls.take()
     const { failure } = calls

@@ -81,7 +81,8 @@ export interface Runs {
   /** A look-up by a whole key inside of a transaction. */
   lookUp(point: PointRead, txn: Txn, parameters: readonly Value[]): MutableRow | undefined
   newExecution(txn: Txn, outerSlots: number, parameters: readonly Value[], instruments?: Instruments): Execution
-  suspend(start: () => unknown, wait: Wait): unknown
+  /** `subject`: what is asked for, where calls that wait alike may not have each other's answer. */
+  suspend(start: () => unknown, wait: Wait, subject?: string): unknown
   /** What `suspend` has waited for in the present statement. */
   readonly suspensions: Suspensions
   /**

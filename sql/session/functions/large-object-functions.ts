@@ -119,7 +119,7 @@ function requireRight(session: Backend, object: number, { owner, acl }: LargeObj
 function lockObject(session: Backend, object: number): LargeObject {
   const txn = session.transaction.ensure()
   const key = objectKey(session.databaseOid, object)
-  session.suspend(() => txn.lock(key, 'update', 'wait'), 'Lock')
+  session.suspend(() => txn.lock(key, 'update', 'wait'), 'Lock', key)
   const conflict =
     session.transaction.isolation !== 'read-committed' && txn.isChanged(key) ? txn.conflict(key) : undefined
   if (conflict !== undefined) throw conflict
@@ -136,7 +136,8 @@ function create(session: Backend, wanted: number): number {
   beginWriting(session, 'lo_create()')
   const txn = session.transaction.ensure()
   const isTaken = (object: number): boolean => {
-    session.suspend(() => txn.lock(objectKey(session.databaseOid, object), 'update', 'wait'), 'Lock')
+    const key = objectKey(session.databaseOid, object)
+    session.suspend(() => txn.lock(key, 'update', 'wait'), 'Lock', key)
     return readObject(txn, session.databaseOid, object, true) !== undefined
   }
   let object = wanted

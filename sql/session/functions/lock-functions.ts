@@ -7,9 +7,11 @@
 
 import { type LockRow, modeTitle, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { lockedRelation } from '../../catalog/lock-names.ts'
+import { Suspend } from '../../executor/suspend.ts'
 import type { FunctionBody, FunctionTable } from '../../types/function.ts'
 import { ArrayValue, type Int64, type Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
+import { KeptLocks } from '../kept-locks.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
 type Keys = readonly [classOid: number, objectOid: number, fields: number]
@@ -32,7 +34,7 @@ function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Va
   session.passage?.refuseHere('an advisory lock')
   const target = targetOf(session, keys)
   const policy = waits ? 'wait' : 'skip'
-  // A call that cannot wait where it stands is not made again when its statement begins anew: its answer is kept, and so is its lock.
+  // A call that cannot wait where it stands keeps its lock when its statement begins anew.
   const isKept = waits && (session.context.retry === undefined || session.mustAnswer)
   const noted = (isTaken: boolean): boolean => {
     if (isTaken && !isKept) session.undoAtRestart(() => session.kv.unlockSession(session.pid, target, mode))
@@ -45,14 +47,24 @@ function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Va
     return taken instanceof Promise ? taken.then(noted) : noted(taken)
   }
   if (!waits) return start() !== false
-  session.suspend(start, 'Lock')
+  if (!isKept) session.suspend(start, 'Lock')
+  else if (scope === 'session')
+    (session.keptLocks ??= new KeptLocks()).take(session.runner.suspensions, { target, mode }, start)
+  else {
+    // A transaction may ask for its lock any number of times.
+    const granted = start()
+    if (granted instanceof Promise) throw new Suspend(granted, 'Lock')
+  }
   return ''
 }
 
 function unlock(session: Backend, keys: Keys, mode: Variant['mode']): boolean {
   const target = targetOf(session, keys)
   if (session.kv.unlockSession(session.pid, target, mode)) {
-    session.undoAtRestart(() => void session.kv.lockSession(session.pid, target, mode, 'skip', 0))
+    session.undoAtRestart(() => {
+      if (session.kv.lockSession(session.pid, target, mode, 'skip', 0) === false)
+        session.keptLocks?.lose({ target, mode })
+    })
     return true
   }
   session.notice({
@@ -172,6 +184,7 @@ export const LOCK_FUNCTIONS: FunctionTable = {
   ...variants(),
   pg_advisory_unlock_all: ofSession((session) => {
     session.kv.unlockSessionAll(session.pid)
+    session.keptLocks?.loseAll()
     return ''
   }),
   pg_safe_snapshot_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(awaitedForSafety(session, pid))),

@@ -1,0 +1,68 @@
+/** A function that waits in an ordered aggregate has its statement run again, maybe another way. It has each lock that it asks for. */
+import pg from 'pg'
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest'
+import type { TestServer } from '../support/server.ts'
+import { startTarget } from '../support/target.ts'
+
+let server: TestServer
+let caller: pg.Client
+let other: pg.Client
+beforeAll(async () => {
+  server = await startTarget()
+  const where = { host: server.host, port: server.port, user: 'postgres', database: 'alopex' }
+  ;[caller, other] = [new pg.Client(where), new pg.Client(where)]
+  await Promise.all([caller.connect(), other.connect()])
+  await caller.query('CREATE TABLE log (n int); CREATE SEQUENCE numbers')
+})
+beforeEach(async () => {
+  for (const client of [caller, other]) await client.query('ROLLBACK; SELECT pg_advisory_unlock_all()')
+  await caller.query('TRUNCATE log')
+})
+afterAll(async () => {
+  await Promise.all([caller.end(), other.end()])
+  await server.dispose()
+})
+
+const value = async (client: pg.Client, text: string) => (await client.query({ text, rowMode: 'array' })).rows[0]![0]
+const define = (body: string) =>
+  caller.query(`CREATE OR REPLACE FUNCTION f(x int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN ${body} RETURN x; END $$`)
+const call = () => value(caller, 'SELECT array_agg(f(g) ORDER BY g) FROM generate_series(1, 3) g')
+const HELD = "FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"
+const held = () => value(caller, `SELECT array_agg(objid::int ORDER BY objid) ${HELD} AND objid < 99`)
+const untilWaiting = (key: number) =>
+  expect.poll(() => value(other, `SELECT count(*)::int FROM pg_locks WHERE NOT granted AND objid = ${key}`)).toBe(1)
+
+test.for(['pg_advisory_lock', 'pg_advisory_xact_lock'])('%s behind one that is needed no more', async (lock) => {
+  await define(`IF NOT EXISTS (TABLE log) THEN PERFORM ${lock}(99); END IF; PERFORM ${lock}(x);`)
+  await other.query('BEGIN; SELECT pg_advisory_xact_lock(99); INSERT INTO log VALUES (1)')
+  await caller.query('BEGIN')
+  const called = call()
+  await untilWaiting(99)
+  await other.query('COMMIT')
+  await called
+  expect(await held()).toEqual([1, 2, 3])
+})
+
+test('locks by a sequence are those of the numbers that are given', async () => {
+  await caller.query('ALTER SEQUENCE numbers RESTART')
+  await define("x = nextval('numbers'); PERFORM pg_advisory_lock(x); PERFORM pg_sleep(0.01);")
+  expect(await call()).toEqual(await held())
+})
+
+test('a lock behind pg_advisory_unlock_all', async () => {
+  await define('PERFORM pg_advisory_unlock_all(); PERFORM pg_advisory_lock(x); PERFORM pg_sleep(0.01);')
+  await call()
+  expect(await held()).toEqual([3])
+})
+
+test('what is written under a lock that another session has had meanwhile', async () => {
+  await define(
+    `PERFORM pg_advisory_lock(x); INSERT INTO log SELECT count(*) ${HELD} AND objid = x; PERFORM pg_advisory_unlock(x);`,
+  )
+  await other.query('SELECT pg_advisory_lock(2)')
+  const called = call()
+  await untilWaiting(2)
+  await other.query('SELECT pg_advisory_lock(1), pg_advisory_unlock(2), pg_sleep(0.2), pg_advisory_unlock(1)')
+  await called
+  expect([await value(caller, 'SELECT array_agg(n) FROM log'), await held()]).toEqual([[1, 1, 1], null])
+})
