@@ -40,6 +40,9 @@ import { type Plan, postgresVersion, steps, vectorSteps } from './steps.ts'
 import { benchThreads } from './threads.ts'
 import { benchVectors } from './vector/vector.ts'
 
+// Node.js would read a system's certificates at each start, which takes as long as all of PostgreSQL's. No server here needs them.
+delete process.env.NODE_EXTRA_CA_CERTS
+
 async function bench(words: readonly string[]): Promise<void> {
   const isQuick = words.includes('quick')
   const bin = words.includes('only-alopex') ? undefined : postgresBin()
