@@ -40,6 +40,7 @@ test.each([
   'select length(jsonb_object_agg(id, m)::text) from many m',
   `select xpath('count(//b)', ('<a>' || repeat('<b c="1"/>', 2000000) || '</a>')::xml)`,
   'select cardinality(array_agg(upper(repeat(md5(g::text), 2750)))) from generate_series(1, 5000) g',
+  'do $$ declare a text[]; begin for i in 1..100000 loop a[i] = upper(repeat(md5(i::text), 1000)); end loop; end $$',
   "select npoints(polygon(10000000, circle '<(0,0),1>'))",
 ])('%s', async (sql) => {
   const process = server.pid

@@ -24,6 +24,7 @@ import { sliceOver } from '../../session/scheduler.ts'
 import type { Resting } from '../../session/waits.ts'
 import type { Calls, Retry } from '../../types/calls.ts'
 import { SqlError } from '../../types/error.ts'
+import { checkHeapOften } from '../../types/heap.ts'
 import type { Row, Value } from '../../types/value.ts'
 import { type Caller, inside } from '../context.ts'
 import { Stepper } from '../stepper.ts'
@@ -154,6 +155,7 @@ export function paceOf(session: Backend): Pace {
       sliceOver() {
         if (!sliceOver()) return false
         session.checkInterrupts()
+        checkHeapOften()
         return true
       },
     })
