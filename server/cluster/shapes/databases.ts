@@ -12,6 +12,7 @@ import {
   SUBSCRIPTION_SCHEMA,
   SUBSCRIPTION_TABLE,
   SUBSCRIPTIONS,
+  WENT_BACK,
 } from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { SYNC_TRIGGER } from '../../../sql/catalog/descriptors/sync-schema.ts'
 import type { ConnectOptions, Database } from '../../../sql/session/session.ts'
@@ -180,8 +181,9 @@ export class OwnDatabase {
   restSubscriptions(): Promise<readonly string[]> {
     return this.#run(async (sql) => {
       if (!(await hasSubscriptions(sql))) return []
-      const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = $1 WHERE enabled RETURNING name`
-      return (await sql.query<{ name: string }>(text, [RESTING])).map(({ name }) => name)
+      const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = CASE last_error WHEN $2 THEN last_error ELSE $1 END
+        WHERE enabled RETURNING name`
+      return (await sql.query<{ name: string }>(text, [RESTING, WENT_BACK])).map(({ name }) => name)
     })
   }
 

@@ -15,6 +15,7 @@ import {
   findFollowed,
   SUBSCRIPTIONS,
   UNCOPIED,
+  WENT_BACK,
 } from '../../../sql/catalog/descriptors/subscription-schema.ts'
 import { connectionOptions } from '../../../sql/foreign/connection-string.ts'
 import type { Database } from '../../../sql/session/session.ts'
@@ -49,9 +50,6 @@ const HALF_KEYED = `SELECT c.oid FROM pg_class c, pg_index, generate_series(0, i
 const IDENTITY = `SELECT system_identifier || ' ' || current_database() AS identity FROM pg_control_system()`
 /** The subscriptions here that have tables, other than that of the revision $1. */
 const OTHERS = `FROM ${SUBSCRIPTIONS} WHERE revision <> $1 AND tables::text <> 'null'`
-/** The publisher's log soon grows past the position again, and then nothing shows it: so this error stays until ENABLE. */
-const WENT_BACK =
-  "the publisher's log has gone back, as after a restore, and its next changes would be passed over: make the subscription anew"
 
 interface Place {
   readonly database: string
@@ -211,8 +209,8 @@ class Subscriber {
   /** False: it has been altered or dropped meanwhile. */
   async #noteError(why: string): Promise<boolean> {
     const here = this.#kept(await this.#openHere())
-    const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = $2 WHERE revision = $1`
-    return (await here.query(text, [this.#revision, why])).rowCount === 1
+    const text = `UPDATE ${SUBSCRIPTIONS} SET last_error = CASE last_error WHEN $3 THEN last_error ELSE $2 END WHERE revision = $1`
+    return (await here.query(text, [this.#revision, why, WENT_BACK])).rowCount === 1
   }
 
   /** Until the subscription is altered or dropped, or several transactions fail together. */

@@ -34,3 +34,7 @@ CREATE TABLE ${SUBSCRIPTIONS} (
   revision uuid NOT NULL DEFAULT gen_random_uuid(),
   ${TARGETS}
 )`
+
+/** A `last_error` that stays until ENABLE: the publisher's log soon grows past the position again, and then nothing shows it. */
+export const WENT_BACK =
+  "the publisher's log has gone back, as after a restore, and its next changes would be passed over: make the subscription anew"
