@@ -538,7 +538,7 @@ export class Runner implements Runs {
     if (
       point !== undefined &&
       maxRows === 0 &&
-      transaction.txn === undefined &&
+      this.#hasOnlyLocks &&
       transaction.block === 'implicit' &&
       transaction.isolation === 'read-committed' &&
       portal.instruments === undefined
@@ -553,6 +553,12 @@ export class Runner implements Runs {
     const isAlone = maxRows === 0 && portal.cursor === undefined && this.#inside === 0
     portal.steps = this.#steps(portal, isAlone ? overThreads(this.#session, portal.prepared!) : undefined)
     return this.#rows(portal, maxRows, sink)
+  }
+
+  /** At most: so it is in a pipeline of look-ups. */
+  get #hasOnlyLocks(): boolean {
+    const { txn, hasCatalogChanges } = this.#session.transaction
+    return txn === undefined || (!txn.hasBegun && !txn.hasWrites && !hasCatalogChanges && this.#inside === 0)
   }
 
   #steps({ prepared, execution }: Portal, operator = prepared!.operator): Steps {
