@@ -425,9 +425,6 @@ export abstract class Backend implements ContextHost {
   suspend(start: () => unknown, wait: Wait, subject?: string): unknown {
     return this.runner.suspend(start, wait, subject)
   }
-  repeatableTime(now: number): number {
-    return this.runner.suspensions.time(now)
-  }
 
   setReadOnly(readOnly: boolean): void {
     if (!readOnly && this.server.isSnapshot)

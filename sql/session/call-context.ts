@@ -64,8 +64,6 @@ export interface ContextHost {
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined>
   /** For functions that have to wait (pg_sleep, pg_advisory_lock): see suspend.ts. */
   suspend(start: () => unknown, wait: Wait): unknown
-  /** A statement that runs again sees the same times: see there too. */
-  repeatableTime?(now: number): number
 }
 
 /** The session's own functions find it here. */
@@ -135,8 +133,7 @@ export class SessionContext implements SessionCallContext {
     return this.host.catalog.type(type)
   }
   clockTimestamp(): number {
-    const now = clockMicros()
-    return this.host.repeatableTime?.(now) ?? now
+    return clockMicros()
   }
 
   random(): number {

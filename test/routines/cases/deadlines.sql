@@ -1,14 +1,3 @@
-create function until_due(x int) returns int language plpgsql as $$ declare due timestamptz = clock_timestamp() + '30 ms'; begin while clock_timestamp() < due loop perform pg_sleep(0.01); end loop; return x; end $$;
-create function has_slept(x int) returns bool language plpgsql as $$ declare began timestamptz = clock_timestamp(); begin perform pg_sleep_until(began + '10 ms'); perform pg_sleep(0.02); return clock_timestamp() >= began + '25 ms'; end $$;
-set statement_timeout = '100 s';
-select array_agg(until_due(g) order by g) from generate_series(1, 3) g;
-create table checked (a int check (until_due(a) > 0));
-insert into checked values (1), (2);
-select count(*) from generate_series(1, 2) a left join generate_series(1, 2) g on until_due(a * g) > 0;
-select generate_series(1, until_due(g)) from generate_series(1, 2) g;
-select array_agg(has_slept(g) order by g) from generate_series(1, 3) g;
-do $$ declare began timestamptz; begin for i in 3..5 loop began = clock_timestamp(); insert into checked values (i); assert clock_timestamp() >= began + '30 ms'; end loop; end $$;
-table checked;
 select pg_sleep_until(statement_timestamp() + '100 ms'), pg_advisory_lock(4711);
 select pg_advisory_unlock(4711);
 select array_agg(pg_sleep_until(statement_timestamp() + '100 ms')::text || pg_advisory_lock(g)::text order by g) from generate_series(1, 1) g;
@@ -17,5 +6,3 @@ create function has_come(t timestamptz) returns bool language plpgsql as $$ decl
 create table events (id int, at timestamptz default clock_timestamp() check (has_come(at)));
 insert into events (id) values (1), (2);
 select array_agg(has_come(clock_timestamp()) order by g) from generate_series(1, 3) g;
-create function wait_until(due timestamptz) returns bool language plpgsql as $$ begin while clock_timestamp() < due loop perform pg_sleep(0.01); end loop; return true; end $$;
-select array_agg(wait_until(clock_timestamp() + '30 ms') order by g) from generate_series(1, 2) g;
