@@ -659,6 +659,8 @@ export class Runner implements Runs {
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
         if (nextWrite.before !== undefined) this.#session.transaction.restart({ ...nextWrite.before, settings })
         this.#suspensions.rewind()
+        // Subqueries' answers would spare calls that have been taken back.
+        portal.execution!.kept.clear()
         portal.steps = this.#steps(portal)
         return go()
       })

@@ -49,6 +49,16 @@ test('locks by a sequence are those of the numbers that are given', async () => 
   expect(await call()).toEqual(await held())
 })
 
+test('a subquery that has answered before the wait', async () => {
+  await define('PERFORM pg_advisory_lock(x);')
+  await caller.query('ALTER FUNCTION f STABLE; INSERT INTO log VALUES (1), (2), (3)')
+  await other.query('SELECT pg_advisory_lock(2)')
+  const called = value(caller, 'SELECT sum((SELECT f(log.n) FROM log same WHERE same.n = log.n))::int FROM log')
+  await untilWaiting(2)
+  await other.query('SELECT pg_advisory_unlock(2)')
+  expect([await called, await held()]).toEqual([6, [1, 2, 3]])
+})
+
 test('a lock behind pg_advisory_unlock_all', async () => {
   await define('PERFORM pg_advisory_unlock_all(); PERFORM pg_advisory_lock(x); PERFORM pg_sleep(0.01);')
   await call()
