@@ -28,9 +28,9 @@ export class KeptLocks {
   lose(lock: KeptLock): void {
     for (const statement of this.#locks.keys()) statement.forget(subjectOf(lock))
   }
-  loseAll(): void {
-    for (const [statement, locks] of this.#locks) for (const subject of locks.keys()) statement.forget(subject)
-    this.#locks.clear()
+  /** Its holds that are for calls which the present run has yet to come to. */
+  ahead(lock: KeptLock): number {
+    return [...this.#locks.keys()].reduce((sum, statement) => sum + statement.left(subjectOf(lock)), 0)
   }
 
   /** The client's statement has ended. */
@@ -38,6 +38,5 @@ export class KeptLocks {
     for (const [statement, locks] of this.#locks)
       for (const [subject, { target, mode }] of locks)
         for (let left = statement.left(subject); left > 0; left--) kv.unlockSession(pid, target, mode)
-    this.loseAll()
   }
 }

@@ -636,6 +636,10 @@ export class Runner implements Runs {
     const { nextWrite } = this
     const settings = this.#session.settings.mark()
     const outset = this.outset()
+    // A cursor goes on among another statement's waits.
+    const suspensions = this.#suspensions
+    const { position } = suspensions
+    const lasting = this.#session.transaction.lasting.count
     // A client is shown labels and rows as their types are by now. A utility that takes the rows goes by the query's catalog.
     const origin = sink === this.#session.sink ? portal.prepared?.origin : undefined
     const emit = (): void =>
@@ -658,7 +662,8 @@ export class Runner implements Runs {
       if (!(error instanceof Suspend) || portal.sent > 0 || !this.returnTo(outset)) return broken(unlessSuspend(error))
       return this.#session.waits.interruptible(error.promise, error.wait).then(() => {
         if (nextWrite.before !== undefined) this.#session.transaction.restart({ ...nextWrite.before, settings })
-        this.#suspensions.rewind()
+        this.#session.transaction.lasting.undoTo(lasting)
+        suspensions.rewind(position)
         // Subqueries' answers would spare calls that have been taken back.
         portal.execution!.kept.clear()
         portal.steps = this.#steps(portal)

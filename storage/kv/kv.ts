@@ -151,6 +151,8 @@ export interface Kv {
   ): Promise<boolean> | boolean
   unlockSession(pid: number, target: LockTarget, mode: TableLockMode): boolean
   unlockSessionAll(pid: number): void
+  /** With how often it has taken each. */
+  sessionLocks(pid: number): (readonly [target: string, mode: TableLockMode, count: number])[]
   /** The processes whose locks, or earlier requests, a process waits for: pg_blocking_pids. */
   blockersOf(pid: number): readonly number[]
   /** The target of that lock, unless it is a row's. */

@@ -338,6 +338,13 @@ export class LocalKv implements Kv {
     this.lockTables.releaseAll(session.owner)
   }
 
+  sessionLocks(pid: number): (readonly [string, TableLockMode, number])[] {
+    return Array.from(this.#sessions.get(pid)?.counts ?? [], ([name, count]) => {
+      const gap = name.indexOf(' ')
+      return [name.slice(gap + 1), name.slice(0, gap) as TableLockMode, count]
+    })
+  }
+
   #forgetIdleSession(pid: number): void {
     const session = this.#sessions.get(pid)
     if (session !== undefined && session.counts.size === 0 && session.owner.waits.length === 0)

@@ -26,7 +26,7 @@ afterAll(async () => {
 const value = async (client: pg.Client, text: string) => (await client.query({ text, rowMode: 'array' })).rows[0]![0]
 const define = (body: string) =>
   caller.query(`CREATE OR REPLACE FUNCTION f(x int) RETURNS int LANGUAGE plpgsql AS $$ BEGIN ${body} RETURN x; END $$`)
-const call = () => value(caller, 'SELECT array_agg(f(g) ORDER BY g) FROM generate_series(1, 3) g')
+const call = (client = caller) => value(client, 'SELECT array_agg(f(g) ORDER BY g) FROM generate_series(1, 3) g')
 const HELD = "FROM pg_locks WHERE locktype = 'advisory' AND pid = pg_backend_pid()"
 const held = () => value(caller, `SELECT array_agg(objid::int ORDER BY objid) ${HELD} AND objid < 99`)
 const untilWaiting = (key: number) =>
@@ -57,6 +57,33 @@ test('a subquery that has answered before the wait', async () => {
   await untilWaiting(2)
   await other.query('SELECT pg_advisory_unlock(2)')
   expect([await called, await held()]).toEqual([6, [1, 2, 3]])
+})
+
+test('a cursor that begins anew leaves the locks of the statement before it', async () => {
+  await define('PERFORM pg_advisory_lock(x);')
+  await caller.query(`CREATE FUNCTION slow(x int) RETURNS int STABLE LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.01); RETURN x; END';
+    INSERT INTO log VALUES (1), (2)`)
+  await caller.query(`DO $$ DECLARE got record; rows CURSOR FOR SELECT array_agg(slow(n) ORDER BY n) FROM log;
+    BEGIN OPEN rows; PERFORM array_agg(f(g) ORDER BY g) FROM generate_series(1, 2) g; FETCH rows INTO got; END $$`)
+  expect(await held()).toEqual([1, 2])
+})
+
+test('two sessions that take one lock for each row, and give all back', async () => {
+  await define('PERFORM pg_advisory_lock(7); PERFORM pg_sleep(0.02); PERFORM pg_advisory_unlock_all();')
+  expect(await Promise.all([call(), call(other)])).toEqual([
+    [1, 2, 3],
+    [1, 2, 3],
+  ])
+  expect(await held()).toBeNull()
+})
+
+test("a function that writes nothing leaves its caller's hold", async () => {
+  await define(
+    'x = length(pg_advisory_lock(1)::text); x = pg_advisory_unlock(1)::int; x = length(pg_sleep(0.01)::text);',
+  )
+  await caller.query('ALTER FUNCTION f STABLE; INSERT INTO log VALUES (1), (2); SELECT pg_advisory_lock(1)')
+  await caller.query('SELECT array_agg(f(n) ORDER BY n) FROM log')
+  expect(await held()).toEqual([1])
 })
 
 test('a lock behind pg_advisory_unlock_all', async () => {

@@ -58,15 +58,25 @@ function lock(session: Backend, keys: Keys, { scope, mode, waits }: Variant): Va
   return ''
 }
 
+/** False: the session does not have it. */
+function release(session: Backend, target: string, mode: TableLockMode): boolean {
+  if (!session.kv.unlockSession(session.pid, target, mode)) return false
+  session.undoAtRestart(() => {
+    if (session.kv.lockSession(session.pid, target, mode, 'skip', 0) === false)
+      session.keptLocks?.lose({ target, mode })
+  })
+  return true
+}
+
+function unlockAll(session: Backend): '' {
+  for (const [target, mode, count] of session.kv.sessionLocks(session.pid))
+    for (let left = count - (session.keptLocks?.ahead({ target, mode }) ?? 0); left > 0; left--)
+      release(session, target, mode)
+  return ''
+}
+
 function unlock(session: Backend, keys: Keys, mode: Variant['mode']): boolean {
-  const target = targetOf(session, keys)
-  if (session.kv.unlockSession(session.pid, target, mode)) {
-    session.undoAtRestart(() => {
-      if (session.kv.lockSession(session.pid, target, mode, 'skip', 0) === false)
-        session.keptLocks?.lose({ target, mode })
-    })
-    return true
-  }
+  if (release(session, targetOf(session, keys), mode)) return true
   session.notice({
     severity: 'WARNING',
     code: '01000',
@@ -182,11 +192,7 @@ const OBJECT_KINDS = new Set(['namespace', 'type', 'database', 'role', 'function
 
 export const LOCK_FUNCTIONS: FunctionTable = {
   ...variants(),
-  pg_advisory_unlock_all: ofSession((session) => {
-    session.kv.unlockSessionAll(session.pid)
-    session.keptLocks?.loseAll()
-    return ''
-  }),
+  pg_advisory_unlock_all: ofSession((session) => unlockAll(session)),
   pg_safe_snapshot_blocking_pids: ofSession((session, pid: number) => ArrayValue.of(awaitedForSafety(session, pid))),
   pg_isolation_test_session_is_blocked: ofSession((session, pid: number, by: ArrayValue) => {
     // isolationtester relies on a blocked session having sent its notices.
