@@ -1,6 +1,6 @@
 /**
  * The shortest way from a statement to its row: one row by its whole key, read outside of a transaction block. It needs no
- * transaction (the newest committed version is what a new READ COMMITTED snapshot would see), no operators and no portal
+ * snapshot (the newest committed version is what a new READ COMMITTED snapshot would see), no operators and no portal
  * that can be read in portions. What cannot be answered so takes the usual way, with the same result.
  */
 
@@ -48,7 +48,11 @@ interface PointHost {
   readonly catalog: Catalog
   readonly context: CallContext
   readonly deferred: DeferredChecks
-  readonly transaction: { ensure(): Txn; refuseMoved(catalog: Catalog, table: Oid): void }
+  readonly transaction: {
+    readonly txn: Txn | undefined
+    ensure(): Txn
+    refuseMoved(catalog: Catalog, table: Oid): void
+  }
   readonly server: { readonly vectors: VectorIndexes }
   readonly settings: { readonly vector: VectorSettings }
   readonly tracked: Counters
@@ -80,7 +84,9 @@ export class PointExecution implements Execution {
   }
 
   refuseMoved(catalog: Catalog, table: Oid): void {
-    this.#host.transaction.refuseMoved(catalog, table)
+    const { transaction } = this.#host
+    // One that only holds locks has a snapshot all the same, but the newest rows are read.
+    if (transaction.txn?.hasBegun !== false) transaction.refuseMoved(catalog, table)
   }
   get counters(): Counters {
     return this.#host.tracked

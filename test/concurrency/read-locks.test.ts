@@ -71,3 +71,14 @@ test.for([
   await reader.query('ROLLBACK')
   expect([meanwhile, await tryLock()]).toEqual(['55P03', 'granted'])
 })
+
+test.for([
+  ['bigint', ''],
+  ['int', 'SELECT 1;'],
+])('a look-up that has waited for a rewrite to %s finds its row', async ([type, before]) => {
+  await other.query(`BEGIN; ALTER TABLE kept ALTER id TYPE ${type}`)
+  const found = reader.query(`${before} SELECT id::text FROM kept WHERE id = 1`)
+  await expect.poll(async () => (await other.query('SELECT FROM pg_locks WHERE NOT granted')).rowCount).toBe(1)
+  await other.query('COMMIT')
+  expect([await found].flat().at(-1)!.rows).toEqual([{ id: '1' }])
+})
