@@ -2,7 +2,7 @@
  * The rules that make cuts and take them away. Neighbours are merged only far below the size and the load at which they would be
  * split again.
  */
-import { type Board, counted } from './board.ts'
+import { type Board, counted, type Seat } from './board.ts'
 import { isSameWish, type Limits, type RangeFacts, type Splitting } from './picture.ts'
 
 /** How much of a node's room for ranges may be in use for each kind of split: the less needful stop first, and people get the rest. */
@@ -13,13 +13,19 @@ const MERGED_SHARE = 1 / 4
 export function split(board: Board): void {
   const { ranges, limits } = board.picture
   const halvable = ranges.filter(({ canBeHalved, wish }) => canBeHalved && wish !== undefined)
+  // They count for the room, not for the shares: a range that is too large only by its estimate stays whole, again and again.
+  const coming = new Map<Seat, number>()
+  const expect = (range: RangeFacts): void => {
+    for (const seat of board.seatsOf(range.holders)) coming.set(seat, (coming.get(seat) ?? 0) + 1)
+  }
+  for (const range of ranges) if (range.isSplitting === true) expect(range)
   const each = (at: Splitting['at'], wanting: readonly RangeFacts[], reason: (range: RangeFacts) => string): void => {
     for (const range of wanting) {
       if (board.isFull) return
-      const seats = board.seatsOf(range.holders)
-      if (!board.isFree(range) || seats.some(({ copies }) => copies >= limits.ranges * ROOM[at])) continue
+      const isFull = (seat: Seat): boolean => seat.copies + (coming.get(seat) ?? 0) >= limits.ranges * ROOM[at]
+      if (!board.isFree(range) || board.seatsOf(range.holders).some(isFull)) continue
       board.add({ kind: 'split', range: range.id, at, reason: reason(range) }, range)
-      for (const seat of seats) seat.copies++
+      expect(range)
     }
   }
   each(

@@ -40,6 +40,8 @@ export interface RangeFacts {
   readonly arriving: readonly NodeId[]
   /** It is being moved, split or merged, or its size is not known yet. */
   readonly isBusy: boolean
+  /** That step is a split, which may be waiting for others. */
+  readonly isSplitting?: boolean
   /** A person has moved it lately. */
   readonly isPinned: boolean
   /** It was made or moved so lately that its load says little. */

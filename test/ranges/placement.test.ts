@@ -113,6 +113,24 @@ test('large and busy ranges are split, as far as there is room', () => {
   expect(cluster.ranges).toHaveLength(28)
 })
 
+test('splits that are still waiting take their room', () => {
+  const cluster = new PaperCluster(1)
+  cluster.limits = { ...cluster.limits, ranges: 8 }
+  cluster.add(2, { bytes: 500 * MB, isBusy: true, isSplitting: true })
+  cluster.add(2, { bytes: 500 * MB })
+  expect(cluster.round()).toHaveLength(1)
+})
+
+test('a split that may come to nothing moves no other range', () => {
+  const cluster = new PaperCluster(2)
+  cluster.replicas = 1
+  const wish = { ...USUAL_WISH, replicas: 1 }
+  cluster.add(2, { ...on(1), wish, bytes: 70 * MB })
+  cluster.add(1, { ...on(1), wish, bytes: 40 * MB })
+  cluster.add(3, { ...on(2), wish, bytes: 40 * MB })
+  expect(kinds(cluster.round())).toEqual(['split'])
+})
+
 test('small, quiet neighbours are merged, but not over a cut made by hand, nor with another wish', () => {
   const cluster = new PaperCluster(3)
   cluster.add(4, { bytes: MB })

@@ -215,6 +215,7 @@ export class Census {
         isLed: leader !== undefined,
         arriving: holders.filter((node) => !members.includes(node)),
         isBusy: !isSettled || steps.has(id) || state.isAwaited === true || known.bytes === undefined,
+        isSplitting: steps.get(id)?.kind === 'split',
         isPinned: Date.now() < byHandAt + PINNED_MS && byHandAt >= (known.raisedAt ?? 0),
         isYoung: now - known.changedAt < youngMs,
         bytes: known.bytes ?? 0,
