@@ -8,7 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { WALKED } from '../../vector/live/calibration.ts'
 import type { VectorSettings } from '../../vector/settings.ts'
-import type { VectorIndex, VectorIndexes } from '../../vector/vector-index.ts'
+import type { VectorIndex, VectorIndexes, VectorIndexSpec } from '../../vector/vector-index.ts'
 
 type VectorScan = Extract<Plan, { kind: 'vector-scan' }>
 
@@ -60,6 +60,9 @@ export function chooseEffort(
   const effort = index.effortFor(recall, depth, allowed ? share : 1)
   return chosen(effort, `recall ${minRecall}`, false, WALKED)
 }
+
+export const isEffortSet = ({ method }: VectorIndexSpec, settings: VectorSettings): boolean =>
+  (method === 'hnsw' ? settings.efSearch : settings.probes) !== undefined
 
 /** Microseconds, measured: to look at a vector of so many dimensions, to fetch a row, to find one by the key that another index gives. */
 const lookUs = (dimensions: number): number => 0.05 + dimensions * 0.001

@@ -4,10 +4,12 @@ import type { MutableRow } from '../operator.ts'
 export class Nearest {
   #rows: MutableRow[] = []
   #sorted = true
+  readonly #at: number
   readonly #compare: (a: MutableRow, b: MutableRow) => number
 
   /** `at`: where the distance stands. */
   constructor(at: number) {
+    this.#at = at
     this.#compare = (a, b) => compareDistances(a[at] as number, b[at] as number)
   }
 
@@ -21,10 +23,15 @@ export class Nearest {
     this.#rows.push(row)
   }
 
+  /** The distance of the last of the nearest `count`, which are there. */
+  reach(count: number): number {
+    this.#sort()
+    return this.#rows[count - 1]![this.#at] as number
+  }
+
   /** Takes the nearest `count` out, in order. Rows of equal distance keep the order they were found in. */
   take(count: number): MutableRow[] {
-    if (!this.#sorted) this.#rows.sort(this.#compare)
-    this.#sorted = true
+    this.#sort()
     if (count >= this.#rows.length) {
       const all = this.#rows
       this.#rows = []
@@ -35,6 +42,11 @@ export class Nearest {
 
   clear(): void {
     this.#rows = []
+    this.#sorted = true
+  }
+
+  #sort(): void {
+    if (!this.#sorted) this.#rows.sort(this.#compare)
     this.#sorted = true
   }
 }

@@ -9,7 +9,7 @@
  * Exactly means: the table is scanned, filtered, measured, sorted. That is also what happens while the index cannot serve
  * the snapshot, and for what it cannot compare with (NULL, other dimensions: the operator itself then raises the error).
  * A row comes once, whatever the ways it was found on; min(LIMIT, matching rows) rows come always. Whoever asks for more
- * than the limit gets all other rows, but those found late out of order (planner/select/late-rows.ts).
+ * than the limit gets all other rows, by ever deeper searches, but those found late out of order (planner/select/late-rows.ts).
  */
 import type { Key } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
@@ -42,7 +42,7 @@ import { boundValue } from '../scan/bound-value.ts'
 import { compileKeys } from '../scan/index-keys.ts'
 import { compilePages } from '../scan/scan.ts'
 import { inBatches } from '../simple.ts'
-import { chooseEffort, type Effort, isGatherBetter } from './vector-effort.ts'
+import { chooseEffort, type Effort, isEffortSet, isGatherBetter } from './vector-effort.ts'
 import { compileExact } from './vector-exact.ts'
 import { Gathered, nearestRows, without } from './vector-gather.ts'
 import { Nearest } from './vector-nearest.ts'
@@ -54,6 +54,8 @@ import { type Keys, note, type Run, rowsPlan, type Site, type VectorScan } from 
 const TRUSTED_ROWS = 64
 /** A search is begun anew, so often, by the share that was seen to pass: going on finds worse than going far at once. */
 const SEARCHES = 3
+/** It is also begun anew when enough have passed, but from so many times further down than its effort was chosen for. */
+const TOO_DEEP = 2
 /** Hits whose distances differ by less (relatively) may be in another order than the operator has them. */
 const TIE = 1e-5
 /** Of rows that another index names, so many more than are wanted are put in order: some may not pass what else is asked, or are as near as the last. */
@@ -61,6 +63,8 @@ const MORE_GATHERED = 16
 const MORE_EQUAL = 4
 /** Rows that are got ready beyond those that were wanted, when somebody asks on. */
 const MORE_ROWS = 100
+/** When a search's rows have gone up and more are asked for, the next is made for so many times as many. */
+const DEEPER = 4
 /** Of so few rows that another index names, the vectors are fetched from other nodes; more are measured there. */
 const FETCHED_ROWS_MAX = 64
 
@@ -121,10 +125,12 @@ function* nearest(site: Site, x: Execution): Steps {
   const query = site.query(x)
   const tenant = site.tenant(x)
   if (plan.tenant.length > 0 && tenant === undefined) return
+  const wanted = skip + count + (plan.ties ? 1 : 0)
   const run: Run = {
     x,
     query,
-    wanted: skip + count + (plan.ties ? 1 : 0),
+    wanted,
+    depth: wanted,
     given: new Set(),
     read: 0,
     instrument: x.instruments?.get(plan),
@@ -136,7 +142,7 @@ function* nearest(site: Site, x: Execution): Steps {
   // Nothing is to be missed, and the index cannot measure all: what no link of a graph leads to would be found too late.
   const sure = (): boolean => {
     if (site.keys !== undefined) return false
-    const { effort, all } = chooseEffort(index, x.vectorSettings, run.wanted, plan.share, false)
+    const { effort, all } = chooseEffort(index, x.vectorSettings, run.depth, plan.share, false)
     return !all && effort >= index.status.entries
   }
   // The rows that the index leaves out are few, or none.
@@ -148,9 +154,11 @@ function* nearest(site: Site, x: Execution): Steps {
     if (x.crowded()) yield SLICE_OVER
   }
   // An index knows one row for a key, not the snapshot's row beneath one of the transaction's own.
-  if (fits && !x.txn.hasBeneath && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
-    const isComplete = yield* searched(site, run, index, tenant)
-    if (isComplete) return
+  while (fits && !x.txn.hasBeneath && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
+    const rest = yield* searched(site, run, index, tenant)
+    if (rest === 'none') return
+    if (rest === 'exactly') break
+    run.depth = run.given.size * DEEPER
   }
   note(run, 'Search Method', 'exact scan')
   yield* site.exact(run)
@@ -210,18 +218,20 @@ interface Proposals {
   readonly isSure: boolean
 }
 
-/** By the index. True: these were all rows there are; false: the others (all that were not given) are to be found exactly. */
+/** How the rows that a search has not given are to be found. */
+type Rest = 'none' | 'deeper' | 'exactly'
+
 function* searched(
   site: Site,
   run: Run,
   index: VectorIndex,
   tenant: Key | undefined,
-): Generator<Step, boolean, undefined> {
+): Generator<Step, Rest, undefined> {
   const { plan, spec } = site
-  const { x, wanted } = run
+  const { x, depth } = run
   const { otherwise } = site
   const isGathered = (): boolean =>
-    isGatherBetter(plan, spec.dimensions, wanted, chooseEffort(index, x.vectorSettings, wanted, plan.share, false))
+    isGatherBetter(plan, spec.dimensions, depth, chooseEffort(index, x.vectorSettings, depth, plan.share, false))
   const keys = site.keys ?? (otherwise !== undefined && isGathered() ? otherwise : undefined)
   let { search, rows, effort, isSure } = yield* proposals(site, run, index, tenant, keys)
   const distanceAt = plan.wanted.length
@@ -237,14 +247,20 @@ function* searched(
   const passing = (): number =>
     Math.min(1, Math.max(0.01, rows === undefined ? plan.share : (plan.share * plan.entries) / Math.max(1, rows.count)))
   let share = passing()
-  let goal = Math.max(1, wanted - run.given.size)
+  const isFirst = depth === run.wanted
+  /** What a walk finds beyond the rows that its effort was chosen for keeps no promise. */
+  const isSpent = (): boolean => run.given.size >= depth && !isSure && !relaxed && !isEffortSet(spec, x.vectorSettings)
+  const more = (): number => (run.given.size < depth ? Math.min(MORE_ROWS, depth - run.given.size) : MORE_ROWS)
+  let goal = isFirst ? Math.max(1, depth - run.given.size) : more()
   let fetched = 0
   let passed = 0
   let ended = false
   /** Keys that were fetched for searches before this one, and how far those came. */
-  let seen: Set<Key> | undefined
+  let seen = isFirst ? undefined : new Set(run.given)
   let reached = Number.NEGATIVE_INFINITY
   let searches = 1
+  /** The share that the effort was chosen for. */
+  let expected = plan.share
   let isMissed = false
   try {
     for (let answers = 0; !ended; answers++) {
@@ -252,19 +268,30 @@ function* searched(
       if (next instanceof Promise && !mayWait(x)) {
         // Its answer is not needed, and its thread may end before it comes.
         next.catch(() => undefined)
-        return false
+        return 'exactly'
       }
       const answer: Hits | undefined = next instanceof Promise ? yield* settled(next) : next
       if (answer === undefined) break
       const hits = seen === undefined ? answer : without(answer, seen)
       const { keys, distances } = hits
+      const mayWiden = answers === 0 && effort !== undefined && !relaxed && searches < SEARCHES && Number.isFinite(goal)
+      /** Of the hits down to the last row that is to go up, the share that passes; only where it is far below `expected`. */
+      let scarce: number | undefined
+      const isScarce = (): boolean => {
+        if (scarce !== undefined || !mayWiden || isSure) return scarce !== undefined
+        const last = found.reach(goal)
+        const down = 1 + answer.distances.findLastIndex((distance) => distance < last)
+        if (down > (depth / expected) * TOO_DEEP) scarce = (run.given.size + goal) / down
+        return scarce !== undefined
+      }
       for (let at = 0; at < keys.length; ) {
         // Within the first answer nothing that is still to come is nearer.
-        const inOrder = answers === 0 && !isRough && distances[at]! >= reached
-        if (inOrder && found.count >= goal && !isTie(distances, at)) {
+        const inOrder = answers === 0 && !isRough && distances[at]! >= reached && scarce === undefined
+        if (inOrder && found.count >= goal && !isTie(distances, at) && !isScarce()) {
           if (run.instrument !== undefined && run.given.size === 0) yield* sample(site, run, found, index)
           yield* give(site, run, found.take(goal))
-          goal = MORE_ROWS
+          if (isSpent()) return 'deeper'
+          goal = more()
         }
         const need = inOrder && Number.isFinite(goal) ? Math.ceil(Math.max(1, goal - found.count) / share) : BATCH_ROWS
         const to = Math.min(keys.length, at + Math.min(need, BATCH_ROWS))
@@ -289,7 +316,7 @@ function* searched(
       }
       if (isMissed) {
         noteSearch(run, search, fetched, passed)
-        if (otherwise === undefined) return false
+        if (otherwise === undefined) return 'exactly'
         search.close()
         // From the start, without what went up.
         found.clear()
@@ -305,7 +332,7 @@ function* searched(
       if (ended) {
         if (isSure || relaxed || found.count >= goal) break
         // Of the rows within the distance some may be missing, where links lead elsewhere: each entry is measured.
-        if (!Number.isFinite(goal) || isRough) return false
+        if (!Number.isFinite(goal) || isRough) return 'exactly'
         noteSearch(run, search, fetched, passed)
         search.close()
         found.clear()
@@ -317,16 +344,18 @@ function* searched(
         answers = -1
         continue
       }
-      if (found.count >= goal || (relaxed && !Number.isFinite(goal))) {
+      if ((found.count >= goal && !isScarce()) || (relaxed && !Number.isFinite(goal))) {
         if (run.instrument !== undefined && run.given.size === 0) yield* sample(site, run, found, index)
         yield* give(site, run, found.take(goal))
-        goal = MORE_ROWS
+        if (isSpent()) return 'deeper'
+        goal = more()
         continue
       }
-      if (answers > 0 || effort === undefined || relaxed || searches >= SEARCHES || !Number.isFinite(goal)) continue
+      if (!mayWiden) continue
       // Fewer pass than was estimated.
-      const wider = chooseEffort(index, x.vectorSettings, wanted, Math.max(passed, 0.5) / fetched, false)
-      effort = Math.max(wider.effort, effort * 2)
+      expected = scarce ?? Math.max(passed, 0.5) / fetched
+      const wider = chooseEffort(index, x.vectorSettings, depth, expected, false)
+      effort = Math.max(wider.effort, effort! * 2)
       note(run, 'Effort', effort)
       searches++
       seen ??= new Set()
@@ -339,10 +368,9 @@ function* searched(
     }
     noteSearch(run, search, fetched, passed)
     yield* give(site, run, found.take(found.count))
-    if (ended) return isSure || relaxed
-    if (!plan.others) return true
-    yield* site.exact(run, { rows: rows ?? (yield* leftOut(site, x, tenant)), firstOnly: false })
-    return true
+    if (ended) return isSure || relaxed ? 'none' : 'exactly'
+    if (plan.others) yield* site.exact(run, { rows: rows ?? (yield* leftOut(site, x, tenant)), firstOnly: false })
+    return 'none'
   } finally {
     noteSearch(run, search, fetched, passed)
     search.close()
@@ -450,11 +478,11 @@ function* proposals(
   tenant: Key | undefined,
   keys: Keys | undefined,
 ): Generator<Step, Proposals, undefined> {
-  const { x, query, wanted } = run
+  const { x, query, depth } = run
   const { plan, spec } = site
   const settings = x.vectorSettings
   if (keys === undefined) {
-    const { effort, isSet, all } = chooseEffort(index, settings, wanted, plan.share, false)
+    const { effort, isSet, all } = chooseEffort(index, settings, depth, plan.share, false)
     if (all) note(run, 'Search Method', 'every entry measured')
     note(run, 'Effort', effort)
     const search = searchOf(index, run, { effort, all, tenant, allow: undefined })
@@ -463,11 +491,11 @@ function* proposals(
   }
   const rows = new RowList()
   yield* keys(x, rows)
-  const isFew = rows.count * Math.max(1, spec.dimensions) <= GATHER_ELEMENTS || !Number.isFinite(wanted)
-  const graph = isFew ? undefined : graphEffort(index, settings, wanted, rows.count)
+  const isFew = rows.count * Math.max(1, spec.dimensions) <= GATHER_ELEMENTS || !Number.isFinite(depth)
+  const graph = isFew ? undefined : graphEffort(index, settings, depth, rows.count)
   if (graph === undefined) {
     note(run, 'Search Method', `exact over ${rows.count} gathered rows`)
-    const first = wanted + (plan.rest === undefined ? MORE_EQUAL : MORE_GATHERED)
+    const first = depth + (plan.rest === undefined ? MORE_EQUAL : MORE_GATHERED)
     if (index.isSpread === true && rows.count > FETCHED_ROWS_MAX) {
       const effort = Math.min(first, rows.count)
       const search = searchOf(index, run, { effort, all: true, tenant, allow: rows })

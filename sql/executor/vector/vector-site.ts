@@ -42,6 +42,8 @@ export interface Run {
   readonly query: Value
   /** Rows the Limit above wants; Infinity: all. */
   readonly wanted: number
+  /** Rows that the current search is made for: at first those that are wanted, more once joins or locks have dropped some. */
+  depth: number
   /** Keys of the rows that went up. */
   readonly given: Set<Key>
   readonly instrument: Instrument | undefined

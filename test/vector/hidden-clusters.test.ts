@@ -1,0 +1,50 @@
+/** alopex.min_recall holds where a filter or a join drops the whole cluster that a query lies in, and the rows come from the next ones. */
+import { setTimeout } from 'node:timers/promises'
+import { afterAll, beforeAll, expect, test } from 'vitest'
+import { type Database, openDatabaseOver } from './database.ts'
+
+let database: Database
+let queries: string[]
+
+const around = (spread: number, seed: string): string =>
+  `array(select x + hashint4(${seed} * 100 + at::int) / 2 ^ 32 * ${spread} from unnest(middle) with ordinality e(x, at))::vector`
+
+beforeAll(async () => {
+  database = await openDatabaseOver()
+  await database.run(`create table topic as
+      select topic, array(select hashint4(-topic * 100 - i) / 2 ^ 32 * 3.4 from generate_series(1, 48) i) middle from generate_series(0, 39) topic;
+    create table allowed (topic int primary key);
+    insert into allowed values (7), (14), (21), (28), (35);
+    create table plain (id int primary key, topic int, v vector(48));
+    insert into plain select i, topic, ${around(0.4, 'i')} from generate_series(1, 12000) i join topic on topic = i % 40;
+    create table signs (like plain including all);
+    insert into signs table plain;
+    create index on plain using hnsw (v vector_cosine_ops);
+    create index on signs using hnsw (v vector_cosine_ops) with (quantization = bit);
+    analyze`)
+  queries = (await database.rows(`select ${around(1, '(20000 + topic)')} from topic`)).map(([query]) => query!)
+  await database.ready()
+  while (database.indexes().some(({ status }) => status.calibration.length === 0)) await setTimeout(20)
+}, 300_000)
+afterAll(() => database.close())
+
+test.each([
+  ['plain', 'topic in (select topic from allowed)', 0.95],
+  ['signs', 'topic in (select topic from allowed)', 0.95],
+  ['signs', 'topic >= 20', 0.99],
+])(
+  '%s where %s, at %s',
+  async (table, where, promised) => {
+    await database.run(`set alopex.min_recall = ${promised}`)
+    let found = 0
+    for (const query of queries) {
+      const ids = async (order: string) =>
+        (await database.rows(`select id from ${table} where ${where} order by ${order} limit 10`)).flat()
+      const [given, exact] = [await ids(`v <=> '${query}'`), await ids(`(v <=> '${query}') + 0`)]
+      expect(new Set(given).size).toBe(10)
+      found += given.filter((id) => exact.includes(id)).length
+    }
+    expect(found / (10 * queries.length)).toBeGreaterThanOrEqual(promised)
+  },
+  120_000,
+)
