@@ -44,3 +44,23 @@ test('a session writes in no database, and as no role, that has taken over a nam
   for (const client of [inBlue, asZ])
     await expect(client.query('create table t ()')).rejects.toMatchObject({ code: '57P03' })
 })
+
+test('a primary that is full is not called missing', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('primary', '--mode', 'primary')
+  await ask(primary, 'create table t (n int); grant all on t to public; create user z connection limit 1')
+  const replica = await start('replica', '--mode', 'replica', ...following(primary), '-c', 'alopex.cluster_timeout=1s')
+  await waitForReplicas(primary, '1h')
+  const [passing, direct] = [replica, primary].map(
+    ({ host, port }) => new pg.Client({ host, port, user: 'z', database: 'postgres' }),
+  )
+  await passing!.connect()
+  onTestFinished(() => passing!.end())
+  await direct!.connect()
+  await expect(passing!.query('insert into t values (1)')).rejects.toMatchObject({
+    code: '53300',
+    detail: expect.stringContaining('too many connections for role "z"'),
+  })
+  await direct!.end()
+  expect((await passing!.query('insert into t values (1)')).rowCount).toBe(1)
+})

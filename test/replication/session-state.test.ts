@@ -115,6 +115,16 @@ test('currval and lastval are found where the text does not show them', async ()
     expect(await play(replica, script, mode)).toEqual(await play(postgres, script, mode))
 })
 
+test('a block that cannot move does not say that no value was drawn', async () => {
+  const script = [
+    "select nextval('s')",
+    'begin isolation level repeatable read read only',
+    'select 1',
+    'select lastval()',
+  ]
+  expect(JSON.stringify(await play(replica, script))).toContain('25006')
+})
+
 test.each([
   ['commit; begin'],
   ['rollback; begin isolation level repeatable read', 'table t'],

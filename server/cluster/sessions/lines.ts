@@ -11,6 +11,7 @@ import { type Roster, SILENCE_MS } from '../members/roster.ts'
 import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts'
 
 const DROPPED = '57P04'
+const FULL = '53300'
 /** The role or the database is gone or closed, or a setting is no longer allowed: waiting does not help. */
 const LASTING_REFUSALS: ReadonlySet<unknown> = new Set(['28000', '3D000', '55000', '42501', '22023', DROPPED])
 /** More than one, since a node that was just elected may not have applied its whole log. */
@@ -43,7 +44,7 @@ export class Lines {
     const { roster } = this.#options
     let why: string | undefined
     let refusals = 0
-    let isDropped = false
+    let refusedWith: unknown
     for (const began = performance.now(); ; ) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
@@ -51,14 +52,14 @@ export class Lines {
         const way = this.#wayOf(caller, 'primary')
         const calling = this.#call(leader, primary, way).catch((error: Error) => {
           why = error.message
-          isDropped = error.cause === DROPPED
+          refusedWith = error.cause
           if (LASTING_REFUSALS.has(error.cause)) refusals++
           return undefined
         })
         const line = await this.#whileItLeads(leader, calling)
         if (line !== undefined) return this.#watched(line, leader, 'primary')
       }
-      if (refusals >= REFUSALS_MAX && isDropped)
+      if (refusals >= REFUSALS_MAX && refusedWith === DROPPED)
         throw sqlError('57P01', 'terminating connection due to administrator command', {
           severity: 'FATAL',
           detail: `Database "${caller.database}" was dropped.`,
@@ -72,7 +73,13 @@ export class Lines {
             ? 'Start the nodes that are missing.'
             : 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
         })
-      if (waited >= this.#options.clusterTimeoutMs())
+      const isOver = waited >= this.#options.clusterTimeoutMs()
+      if (isOver && refusedWith === FULL && leader !== undefined)
+        throw sqlError(FULL, 'the primary has no room for this session', {
+          detail: why,
+          hint: 'A session that has passed a statement on keeps a connection of the primary until it ends.',
+        })
+      if (isOver)
         throw sqlError('57P03', 'there is no primary that could be asked', {
           hint: 'select * from alopex_nodes',
           ...(why === undefined ? {} : { detail: why }),

@@ -197,9 +197,9 @@ export class Passage {
       })
   }
 
-  /** Before currval or lastval: the values are on the primary, which gets the statement once it is refused here. */
+  /** Before currval or lastval: the values are on the primary, which gets a statement outside of a block once it is refused here. */
   beforeDrawnValue(what: string): void {
-    if (this.#hasLeft && this.mayRepeatThere) this.refuseHere(what)
+    if (this.#hasLeft && (this.mayRepeatThere || this.#host.transaction.inBlock)) this.refuseHere(what)
   }
 
   /** idle_session_timeout */
