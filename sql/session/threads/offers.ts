@@ -2,9 +2,9 @@
 import type { Offer, Wanted } from '../../executor/exchange/loans.ts'
 import { type PackedPlan, packPlan } from '../../executor/exchange/packing.ts'
 import { longNamesOf } from '../../parser/long-names.ts'
-import type { PlannedStatement } from '../../plan/plan.ts'
+import type { Plan, PlannedStatement } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
-import { isPortable } from '../../planner/exchange/portable.ts'
+import { everyPart, isPortable } from '../../planner/exchange/portable.ts'
 import { costOf } from '../../planner/exchange/wide-values.ts'
 import { SqlError } from '../../types/error.ts'
 import { checkAccess } from '../access.ts'
@@ -19,6 +19,8 @@ import { hasTypes, isCurrent, type PreparedQuery, type Statement, sameFields, se
 
 /** A plan that costs more is not short. */
 const COST_MAX = 1000
+/** To copy a plan of more parts, a long VALUES for one, would hold up all sessions. */
+const PARTS_MAX = 20_000
 /** Of a client with more statements the session runs the others. */
 const OFFERS_MAX = 500
 
@@ -32,9 +34,15 @@ export function shortPlan(prepared: PreparedQuery, { catalog }: Backend): Packed
     const drafts = writes.length > 0
     const isPlain = prepared.query.replaces === undefined && !searchesVectors(catalog, prepared)
     const isShort = runs && isPlain && (drafts || !prepared.suspends) && costOf(plan) < COST_MAX
-    packed.set(prepared, isShort && isPortable(plan, catalog, drafts) ? packPlan(plan).packed : undefined)
+    const isSent = isShort && !prepared.isLarge && isSmall(plan) && isPortable(plan, catalog, drafts)
+    packed.set(prepared, isSent ? packPlan(plan).packed : undefined)
   }
   return packed.get(prepared)
+}
+
+function isSmall(plan: Plan): boolean {
+  let parts = 0
+  return everyPart(plan, () => ++parts <= PARTS_MAX)
 }
 
 /** Whether its plan is the best for all values of its lifted literals; others are chosen by those. */
