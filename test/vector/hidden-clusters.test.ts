@@ -9,6 +9,9 @@ let queries: string[]
 const around = (spread: number, seed: string): string =>
   `array(select x + hashint4(${seed} * 100 + at::int) / 2 ^ 32 * ${spread} from unnest(middle) with ordinality e(x, at))::vector`
 
+/** With so many dimensions the rows that a b-tree names are not all measured. */
+const widened = (vector: string): string => `replace(${vector}::sparsevec::text, '/48', '/9000')::sparsevec(9000)`
+
 beforeAll(async () => {
   database = await openDatabaseOver()
   await database.run(`create table topic as
@@ -19,6 +22,9 @@ beforeAll(async () => {
     insert into plain select i, topic, ${around(0.4, 'i')} from generate_series(1, 12000) i join topic on topic = i % 40;
     create table signs (like plain including all);
     insert into signs table plain;
+    create table wide as select id, topic, id / 40 % 5 as team, ${widened('v')} as v from plain;
+    create index on wide (team);
+    create index on wide using hnsw (v sparsevec_cosine_ops);
     create index on plain using hnsw (v vector_cosine_ops);
     create index on signs using hnsw (v vector_cosine_ops) with (quantization = bit);
     analyze`)
@@ -30,6 +36,7 @@ afterAll(() => database.close())
 
 test.each([
   ['plain', 'topic in (select topic from allowed)', 0.95],
+  ['wide', 'team = 1 and topic >= 20', 0.99],
   ['signs', 'topic in (select topic from allowed)', 0.95],
   ['signs', 'topic >= 20', 0.99],
 ])(
@@ -38,9 +45,10 @@ test.each([
     await database.run(`set alopex.min_recall = ${promised}`)
     let found = 0
     for (const query of queries) {
+      const distance = `v <=> ${table === 'wide' ? widened(`'${query}'::vector`) : `'${query}'`}`
       const ids = async (order: string) =>
         (await database.rows(`select id from ${table} where ${where} order by ${order} limit 10`)).flat()
-      const [given, exact] = [await ids(`v <=> '${query}'`), await ids(`(v <=> '${query}') + 0`)]
+      const [given, exact] = [await ids(distance), await ids(`(${distance}) + 0`)]
       expect(new Set(given).size).toBe(10)
       found += given.filter((id) => exact.includes(id)).length
     }

@@ -214,6 +214,8 @@ interface Proposals {
   readonly rows: RowList | undefined
   /** Of a search that may be begun anew with more; undefined: somebody has set it, or nothing depends on it. */
   readonly effort: number | undefined
+  /** The share of the hits that this effort expects to pass. */
+  readonly expected: number
   /** What comes later is further away: each row is measured. */
   readonly isSure: boolean
 }
@@ -233,7 +235,7 @@ function* searched(
   const isGathered = (): boolean =>
     isGatherBetter(plan, spec.dimensions, depth, chooseEffort(index, x.vectorSettings, depth, plan.share, false))
   const keys = site.keys ?? (otherwise !== undefined && isGathered() ? otherwise : undefined)
-  let { search, rows, effort, isSure } = yield* proposals(site, run, index, tenant, keys)
+  let { search, rows, effort, expected, isSure } = yield* proposals(site, run, index, tenant, keys)
   const distanceAt = plan.wanted.length
   const found = new Nearest(distanceAt)
   const vectorOf = site.value.bind(x)
@@ -259,8 +261,6 @@ function* searched(
   let seen = isFirst ? undefined : new Set(run.given)
   let reached = Number.NEGATIVE_INFINITY
   let searches = 1
-  /** The share that the effort was chosen for. */
-  let expected = plan.share
   let isMissed = false
   try {
     for (let answers = 0; !ended; answers++) {
@@ -322,7 +322,7 @@ function* searched(
         found.clear()
         seen = new Set(run.given)
         reached = Number.NEGATIVE_INFINITY
-        ;({ search, rows, effort, isSure } = yield* proposals(site, run, index, tenant, otherwise))
+        ;({ search, rows, effort, expected, isSure } = yield* proposals(site, run, index, tenant, otherwise))
         share = passing()
         isMissed = false
         ended = false
@@ -354,7 +354,10 @@ function* searched(
       if (!mayWiden) continue
       // Fewer pass than was estimated.
       expected = scarce ?? Math.max(passed, 0.5) / fetched
-      const wider = chooseEffort(index, x.vectorSettings, depth, expected, false)
+      const wider =
+        rows === undefined
+          ? chooseEffort(index, x.vectorSettings, depth, expected, false)
+          : gatheredEffort(index, x.vectorSettings, depth / expected, rows.count)
       effort = Math.max(wider.effort, effort! * 2)
       note(run, 'Effort', effort)
       searches++
@@ -362,7 +365,7 @@ function* searched(
       for (const key of keys) seen.add(key)
       reached = Math.max(reached, distances.at(-1) ?? reached)
       search.close()
-      search = searchOf(index, run, { effort, all: wider.all, tenant, allow: undefined })
+      search = searchOf(index, run, { effort, all: wider.all, tenant, allow: rows })
       isSure = wider.all
       answers = -1
     }
@@ -487,37 +490,34 @@ function* proposals(
     note(run, 'Effort', effort)
     const search = searchOf(index, run, { effort, all, tenant, allow: undefined })
     const open = isSet || plan.filter === undefined ? undefined : effort
-    return { search, rows: undefined, effort: open, isSure: all }
+    return { search, rows: undefined, effort: open, expected: plan.share, isSure: all }
   }
   const rows = new RowList()
   yield* keys(x, rows)
   const isFew = rows.count * Math.max(1, spec.dimensions) <= GATHER_ELEMENTS || !Number.isFinite(depth)
-  const graph = isFew ? undefined : graphEffort(index, settings, depth, rows.count)
-  if (graph === undefined) {
+  const graph = isFew ? undefined : gatheredEffort(index, settings, depth, rows.count)
+  if (graph === undefined || (!graph.all && graph.effort >= Math.max(index.status.entries, rows.count))) {
     note(run, 'Search Method', `exact over ${rows.count} gathered rows`)
     const first = depth + (plan.rest === undefined ? MORE_EQUAL : MORE_GATHERED)
     if (index.isSpread === true && rows.count > FETCHED_ROWS_MAX) {
       const effort = Math.min(first, rows.count)
       const search = searchOf(index, run, { effort, all: true, tenant, allow: rows })
-      return { search, rows, effort: undefined, isSure: true }
+      return { search, rows, effort: undefined, expected: 1, isSure: true }
     }
     const nearest = yield* nearestRows(x, index, query, rows, first, tenant)
     const search = new Gathered(index, x, query, rows, first, tenant, nearest)
-    return { search, rows, effort: undefined, isSure: true }
+    return { search, rows, effort: undefined, expected: 1, isSure: true }
   }
-  const { effort, all } = graph
+  const { effort, isSet, all } = graph
   note(run, 'Search Method', `graph over ${rows.count} gathered rows`)
   note(run, 'Effort', effort)
   const search = searchOf(index, run, { effort, all, tenant, allow: rows })
-  return { search, rows, effort: undefined, isSure: all }
+  return { search, rows, effort: isSet || plan.rest === undefined ? undefined : effort, expected: 1, isSure: all }
 }
 
-/** How far a search of the graph goes for so many rows of those that another index names; undefined: as far as measuring all of them. */
-function graphEffort(index: VectorIndex, settings: VectorSettings, wanted: number, rows: number): Effort | undefined {
-  const entries = Math.max(index.status.entries, rows)
-  const chosen = chooseEffort(index, settings, wanted, rows / entries, true)
-  return !chosen.all && chosen.effort >= entries ? undefined : chosen
-}
+/** How far a search of the graph goes for so many rows of those that another index names. */
+const gatheredEffort = (index: VectorIndex, settings: VectorSettings, wanted: number, rows: number): Effort =>
+  chooseEffort(index, settings, wanted, rows / Math.max(index.status.entries, rows), true)
 
 function searchOf(index: VectorIndex, { x, query, instrument }: Run, options: SearchOptions): VectorSearch {
   const told = instrument && ((share: NodeShare) => noteShare(instrument, share))
