@@ -90,6 +90,11 @@ export class Conversation {
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
 
+  /** The primary was lost in the midst of a transaction, and the client's connection is about to end. */
+  get isCutOff(): boolean {
+    return this.isPassing && !this.there.isConnected
+  }
+
   /** A promise while the client's next statement has to wait; false: the other node is gone. */
   beforeStatement(): Promise<boolean> | undefined {
     return this.#doubts.before(this.#batches.sent) ?? this.#cancelling
@@ -102,6 +107,7 @@ export class Conversation {
     reach: Reach | undefined,
     sql: string | undefined,
   ): MaybePromise<boolean> {
+    if (this.isCutOff) return true
     const { type } = frame
     if (reach?.leavesState === true) this.isForGood = this.hasStateThere = true
     if (reach !== undefined) this.#passage.forgetHere(reach)
