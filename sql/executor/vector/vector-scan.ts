@@ -352,8 +352,8 @@ function* searched(
         continue
       }
       if (!mayWiden) continue
-      // Fewer pass than was estimated.
-      expected = scarce ?? Math.max(passed, 0.5) / fetched
+      // Fewer pass than was estimated. Scarce rows are the last of their depth, which are missed most: so it goes twice as deep.
+      expected = scarce === undefined ? Math.max(passed, 0.5) / fetched : scarce / 2
       const wider =
         rows === undefined
           ? chooseEffort(index, x.vectorSettings, depth, expected, false)
