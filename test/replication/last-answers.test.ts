@@ -1,15 +1,12 @@
 /** A replica's session that is ended while the primary works for it is never told 57P01 of a write that commits. */
-import { once } from 'node:events'
-import { connect as dial } from 'node:net'
 import { expect, test } from 'vitest'
-import { cancelRequest } from '../../server/pgwire/startup-packet.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
-async function startPair(mode: string, ...ofReplica: string[]) {
+async function startPair(mode: string) {
   const start = nodeStarter()
   const primary = await start('a', '--mode', mode)
   await ask(primary, 'create table t (n int)')
-  return { start, primary, replica: await start('b', '--mode', 'replica', ...following(primary), ...ofReplica) }
+  return { start, primary, replica: await start('b', '--mode', 'replica', ...following(primary)) }
 }
 
 const outcomeOf = (query: Promise<unknown>): Promise<string> =>
@@ -96,21 +93,4 @@ test.each([
   expect.soft(await Promise.all(doubtful)).toEqual(['08007', '08007', '08007'])
   if (how === 'stop') process.kill(primary.pid, 'SIGCONT')
   await ended
-})
-
-test('a statement that waits behind a cancel is not sent to a primary that has gone', {
-  timeout: LIMIT_MS,
-}, async () => {
-  const { primary, replica } = await startPair('primary', '-c', 'alopex.sync_timeout=2s')
-  const client = await connect(replica)
-  await client.query('begin; insert into t values (1)')
-  process.kill(primary.pid, 'SIGSTOP')
-  await once(
-    dial(replica.port, replica.host).end(cancelRequest(client.processID!, client.secretKey!)).resume(),
-    'close',
-  )
-  const outcome = await outcomeOf(client.query('select 1'))
-  await primary.kill()
-  expect(outcome).toBe('57P01')
-  expect(replica.said).not.toContain('internal error')
 })

@@ -10,12 +10,12 @@ export interface Passage {
 
 /** `onSent` sees what a caller sends, before any answer to it. */
 export async function startProxy(
-  port: number,
+  port: number | (() => number),
   onSent: (text: string, passage: Passage) => void = () => {},
 ): Promise<{ readonly port: number; readonly passages: readonly Passage[] }> {
   const passages: Passage[] = []
   const proxy = createServer({ noDelay: true }, (near) => {
-    const far = connect({ host: '127.0.0.1', port, noDelay: true })
+    const far = connect({ host: '127.0.0.1', port: typeof port === 'number' ? port : port(), noDelay: true })
     passages.push({ near, far })
     near.on('error', () => far.destroy())
     far.on('error', () => near.destroy())

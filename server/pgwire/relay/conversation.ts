@@ -63,6 +63,11 @@ export class Conversation {
   hasSaidGoodbye = false
   /** The client's Terminate has been passed on: its connection ends with the session there. */
   isEnding = false
+  /**
+   * The session there is lost with what it held, and the client's connection ends with this error. A message that was waiting
+   * meanwhile must not run: another session would lack the role and the settings.
+   */
+  cutOff: SqlError | undefined
   /** Waits for the last answer. `isOwn`: it is to a Sync that the client has not sent. */
   #returning: { readonly isOwn: boolean; readonly resolve: (isWhole: boolean) => void } | undefined
   /** A Bind was sent there whose answer the client has had from here. */
@@ -85,15 +90,11 @@ export class Conversation {
       read: (bytes) => this.#read(bytes),
       lost: () => this.#lost(),
       hasState: () => this.hasStateThere,
+      cutOff: () => this.cutOff,
     })
   }
 
   // ── To the other node ──────────────────────────────────────────────────────────────────────────────────────────
-
-  /** The primary was lost in the midst of a transaction, and the client's connection is about to end. */
-  get isCutOff(): boolean {
-    return this.isPassing && !this.there.isConnected
-  }
 
   /** A promise while the client's next statement has to wait; false: the other node is gone. */
   beforeStatement(): Promise<boolean> | undefined {
@@ -107,7 +108,7 @@ export class Conversation {
     reach: Reach | undefined,
     sql: string | undefined,
   ): MaybePromise<boolean> {
-    if (this.isCutOff) return true
+    if (this.cutOff !== undefined) return true
     const { type } = frame
     if (reach?.leavesState === true) this.isForGood = this.hasStateThere = true
     if (reach !== undefined) this.#passage.forgetHere(reach)
@@ -271,14 +272,14 @@ export class Conversation {
     this.#stopWaiting?.()
     if (this.isPassing && this.#passage.isOfPrimary) this.#failQueries()
     if (this.isEnding && this.#batches.owed === 0) this.hasSaidGoodbye = true
-    if (this.#mayCommit) this.#host.terminate(this.#unknownOutcome())
-    else if (this.isPassing || this.isForGood || this.isEnding)
-      this.#host.terminate(
-        sqlError('57P01', 'terminating connection because the connection to the primary was lost', {
+    if (!this.isPassing && !this.isForGood && !this.isEnding) return
+    this.cutOff = this.#mayCommit
+      ? this.#unknownOutcome()
+      : sqlError('57P01', 'terminating connection because the connection to the primary was lost', {
           severity: 'FATAL',
           detail: 'No commit was under way; an open transaction was rolled back.',
-        }),
-      )
+        })
+    this.#host.terminate(this.cutOff)
   }
 
   #unknownOutcome(): SqlError {

@@ -87,7 +87,7 @@ export class Relay {
 
   /** True: the message is on its way, and the answer will come by itself. */
   take(type: number, buffer: Buffer, start: number, end: number, decode: Body['decode']): MaybePromise<boolean> {
-    if (this.conversation.isEnding || this.conversation.isCutOff) return true
+    if (this.conversation.isEnding || this.conversation.cutOff !== undefined) return true
     if (type === TERMINATE) return this.conversation.endBehindAnswers()
     this.#isCancelled = false
     if (this.#try !== undefined && !this.#try.goOnWith(type, buffer, start, end)) this.#try = undefined

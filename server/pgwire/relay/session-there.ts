@@ -29,6 +29,8 @@ interface Listener {
   lost(): void
   /** The session there has something of its own, such as a role or other settings. */
   hasState(): boolean
+  /** No other session can take the place of the one that was lost. */
+  cutOff(): SqlError | undefined
 }
 
 export class SessionThere {
@@ -80,6 +82,8 @@ export class SessionThere {
     // What was executed before in the same batch is complete.
     await this.#host.session.sync(this.#host.sink)
     if (this.#line === undefined) {
+      const cutOff = this.#listener.cutOff()
+      if (cutOff !== undefined) throw cutOff
       const line = await connect()
       if (this.isClosed) line?.socket.destroy()
       if (line === undefined || this.isClosed) return false
