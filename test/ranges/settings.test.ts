@@ -32,7 +32,8 @@ test('a session that outlasts its coordinator keeps the defaults of its login', 
   const third = await start('third', '--mode', 'replica', ...following(first))
   await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
   await ask(first, 'alter database postgres set search_path = a')
-  const client = await connect(third)
+  await untilAnswer(third, 'show search_path', [['a']])
+  const [client, unused] = [await connect(third), await connect(third)]
   expect((await client.query('show search_path')).rows).toEqual([{ search_path: 'a' }])
   await ask(first, 'alter database postgres set search_path = b')
   await until(async () => {
@@ -41,5 +42,6 @@ test('a session that outlasts its coordinator keeps the defaults of its login', 
     return false
   })
   await untilAnswer(third, 'show search_path', [['b']])
-  expect((await client.query('show search_path')).rows).toEqual([{ search_path: 'a' }])
+  for (const each of [client, unused])
+    expect((await each.query('show search_path')).rows).toEqual([{ search_path: 'a' }])
 })

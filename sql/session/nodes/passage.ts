@@ -75,6 +75,7 @@ export class Passage {
   /** The primary watches idle_session_timeout: the value here may be outdated. */
   idlesThere = false
   #hasLeft = false
+  #hasCalled = false
   /** The staleness that was last seen to. */
   #refreshedFor = -1
   /** Ends what runs on the primary for this session. */
@@ -276,9 +277,10 @@ export class Passage {
     const { pid, databaseOid, settings, identity } = this.#host
     const { user, database, clientAddress, clientPort } = identity.options
     if (!this.#beganDistributed) settings.fixMeaning(this.isOfPrimary)
-    // A session that has run nothing anywhere has no other half to agree with.
-    const isUnused = this.passesAll && this.#beganDistributed && !this.#hasLeft
-    const defaults = isUnused ? undefined : [...settings.defaults()]
+    // The first call is part of the login, and there is no other half to agree with yet.
+    const isLogin = this.passesAll && this.#beganDistributed && !this.#hasCalled
+    this.#hasCalled = true
+    const defaults = isLogin ? undefined : [...settings.defaults()]
     const caller = {
       user,
       database,
