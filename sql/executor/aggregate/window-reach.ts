@@ -11,8 +11,9 @@ import type { Expression } from '../../plan/expression.ts'
 import type { Row } from '../../types/value.ts'
 import { isVolatileExpression } from '../effects.ts'
 import type { CompileEnv } from '../env.ts'
+import { isGiven } from '../expression/evaluate.ts'
 import type { Execution } from '../operator.ts'
-import { boundValue } from '../scan/bound-value.ts'
+import { boundValue, isOfValue } from '../scan/bound-value.ts'
 import type { WindowPlan } from './frame.ts'
 
 export interface Reach {
@@ -57,9 +58,17 @@ export function compileReach(plan: WindowPlan, env: CompileEnv): (x: Execution) 
 
 function distanceOf(e: Expression | undefined, direction: 1 | -1, env: CompileEnv): Distance {
   if (e === undefined) return () => direction
-  if (e.kind !== 'const' && e.kind !== 'param') return () => Number.NaN
+  if (!isGiven(e, env.catalog)) return () => Number.NaN
   const value = boundValue(e, env)
-  return (x) => direction * Number(value(x) ?? Number.NaN)
+  return (x) => {
+    try {
+      return direction * Number(value(x) ?? Number.NaN)
+    } catch (error) {
+      // It fails again where a row needs it.
+      if (isOfValue(error)) return Number.NaN
+      throw error
+    }
+  }
 }
 
 /** Fewer rows are not worth a piece. */

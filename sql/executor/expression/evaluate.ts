@@ -453,7 +453,8 @@ export function givenParts(e: Expression, catalog: Catalog): Expression[] {
   return parts
 }
 
-function isGiven(e: Expression, catalog: Catalog): boolean {
+/** It follows from constants and parameters alone. */
+export function isGiven(e: Expression, catalog: Catalog): boolean {
   if (e.kind === 'const' || e.kind === 'param') return true
   const { type, typmod } = e
   const given = mapChildren(e, (child) =>

@@ -66,9 +66,7 @@ function oneWindow(c: JoinContext, input: Path, window: Window, calls: readonly 
   const lower = (e: Expression): Expression => level.lower(e, path.layout)
   const below = new ComputedBelow(level, path)
   const bound = (side: Window['start']): Window['start'] =>
-    side.kind === 'preceding' || side.kind === 'following'
-      ? { ...side, offset: lower(level.shared.fold(side.offset)) }
-      : side
+    side.kind === 'preceding' || side.kind === 'following' ? { ...side, offset: lower(side.offset) } : side
   return pathOf(
     {
       kind: 'window',

@@ -47,3 +47,6 @@ select md5(string_agg(s::text, '' order by id)) from (select id, sum(v) over w, 
 select n, total from (select n, sum(n) over (rows unbounded preceding) as total from (select generate_series(1, 100000000000) as n) endless) s where total > 5000000 limit 2;
 with recursive endless (n) as (select 1 union all select n + 1 from endless) select * from (select n, row_number() over (), lead(n) over () from endless) s offset 3000 limit 2;
 with recursive endless (n) as (select 1 union all select n + 1 from endless) select * from (select n, sum(n) over (rows 2 preceding) s, first_value(n) over (rows between 1 following and 1 + 2 following) from endless) s where s > 9000 limit 2;
+prepare around (int) as with recursive endless (n) as (select 1 union all select n + 1 from endless) select * from (select n, sum(n) over (rows $1 preceding) s, lag(n, $1 + 1) over () from endless) s where s > 9000 limit 2;
+execute around (2);
+select lag(id, 1 / (id - id)) over () from readings where id < 0;
