@@ -139,6 +139,9 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
     if (!isSimple(level, { ...own, targets: [] })) continue
     whole ??= wholeRowsUsed(query)
     if (whole.has(at) || (nullable.has(at) && relation.lateral)) continue
+    const isRead = (i: number): boolean => (used ??= columnsUsed(query)).get(at)?.has(i + 1) === true
+    // Known before the work on all that lies inside it, which would be thrown away at each level of a nest.
+    if (nullable.has(at) && own.targets.some((target, i) => !keepsNull(level, target.expression) && isRead(i))) continue
     const inner = pullUpSubqueries(level, own, locks)
     if (seen.length > 1 && !locks && drawsSample(inner)) continue
     if (!inner.targets.every((target, i) => mayMove(level, target, () => usesOf(query, at, i + 1)))) continue
@@ -147,7 +150,7 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
       plain(target) ||
       (!locks &&
         level.shared.applies('compute-after-padding') &&
-        (mayComputeLate(level, inner, target.expression) || !(used ??= columnsUsed(query)).get(at)?.has(i + 1)))
+        (mayComputeLate(level, inner, target.expression) || !isRead(i)))
     if (nullable.has(at) && !inner.targets.every(mayBePadded)) continue
     // Under grouping sets, what became equal to a key would be NULL with it.
     const isOnce = ({ expression }: Target, i: number): boolean =>
@@ -159,20 +162,24 @@ export function pullUpSubqueries(level: Level, query: Query, isWithinLocks = fal
 }
 
 /** Above an outer join: it is NULL for a padded row, and a condition on it still comes after the subquery's own (`inOrderOfWork`). */
-function mayComputeLate({ shared: { catalog } }: Level, { where }: Query, e: Expression): boolean {
-  const keepsNull = (node: Expression): boolean => {
+function mayComputeLate(level: Level, { where }: Query, e: Expression): boolean {
+  const work = workOf(e)
+  return (
+    relationsIn(e).size > 0 &&
+    keepsNull(level, e) &&
+    conjuncts(where).every((guard) => work > 1 && workOf(guard) <= work)
+  )
+}
+
+function keepsNull({ shared: { catalog } }: Level, e: Expression): boolean {
+  const isStrict = (node: Expression): boolean => {
     // A dear function would run for each pair of rows, not once for each of the subquery's.
     const row = node.kind === 'call' ? catalog.function(node.function) : undefined
     if (row !== undefined) return row.strict && row.cost <= 1
     if (node.kind === 'relabel' || node.kind === 'coerce-io') return catalog.baseType(node.type) === node.type
     return node.kind === 'var' || (node.kind === 'const' && node.value !== null) || node.kind === 'param'
   }
-  const work = workOf(e)
-  return (
-    relationsIn(e).size > 0 &&
-    !some(e, (node) => !keepsNull(node)) &&
-    conjuncts(where).every((guard) => work > 1 && workOf(guard) <= work)
-  )
+  return !some(e, (node) => !isStrict(node))
 }
 
 interface Uses {
