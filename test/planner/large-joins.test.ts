@@ -126,6 +126,15 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     }
   })
 
+  test('without hash joins alone, two large sides are not compared pair by pair', async () => {
+    await clients[1]!.query("begin; set local enable_hashjoin = off; set local statement_timeout = '10s'")
+    try {
+      await expectSame('select count(*), sum(y.id) from crowd x left join crowd y on x.g + 1 = y.g * 2')
+    } finally {
+      await clients[1]!.query('rollback')
+    }
+  })
+
   test('a chain of UNIONs drops the same duplicates, however long it is', async () => {
     await expectSame(`${Array.from({ length: 1200 }, (_, place) => `select ${place % 7}`).join(' union ')} order by 1`)
     const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`

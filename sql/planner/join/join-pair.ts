@@ -34,6 +34,8 @@ const LOOKUP_GAIN_MIN = 10 // a run for one outer row has to be so many times ch
 
 const SHORT_COST = 10 // of reading some hundred rows
 
+const UNHASHED_PAIRS_MAX = 50_000_000 // about a second of a nested loop
+
 const HASHED_BYTES = 8 << 20 // a hash table with more goes to files under the default work_mem
 
 export interface JoinContext {
@@ -340,6 +342,10 @@ const isBounded = (bounds: IndexBounds): boolean =>
 
 const penalty = (c: JoinContext, setting: string): number => (c.level.shared.enabled(setting) ? 0 : DISABLED)
 
+/** No side is sorted for a merge. Where PostgreSQL would do that, a hash join that is switched off is still better than an endless loop. */
+const hashPenalty = (c: JoinContext): number =>
+  Math.min(penalty(c, 'enable_hashjoin'), UNHASHED_PAIRS_MAX * COST.operator + penalty(c, 'enable_mergejoin'))
+
 const joinedEntries = (pair: JoinedPair): readonly Expression[] =>
   pair.join === 'semi' || pair.join === 'anti'
     ? pair.outer.layout.entries
@@ -409,7 +415,7 @@ function hashOptions(pair: JoinedPair): JoinOption[] {
     rowsOf(inner) * COST.row * 1.5 +
     (outgrowsMemory(inner) ? (rowsOf(inner) + rowsOf(outer)) * COST.row * 4 : 0) +
     rows * COST.row +
-    penalty(c, 'enable_hashjoin')
+    hashPenalty(c)
   const build = (): Path => {
     const path = keyedJoin(pair, 'hash-join', inner, cost, [])
     return narrow === undefined ? path : { ...path, plan: narrow.apply(path.plan) }
