@@ -56,3 +56,12 @@ test.each([
   },
   120_000,
 )
+
+test('a join that drops nearly all rows leaves a quantized index for one exact scan', async () => {
+  await database.run('reset alopex.min_recall; create table few (id int primary key, kept int)')
+  await database.run('insert into few select id, id % 199 from signs; analyze few')
+  const query = `select id from signs join few using (id) where kept + 0 < 1 order by (v <=> '${queries[0]}')`
+  const plan = (await database.rows(`explain analyze ${query} limit 10`)).join('\n')
+  expect(plan).toContain('Search Method: exact scan')
+  expect(await database.rows(`${query} limit 10`)).toEqual(await database.rows(`${query} + 0 limit 10`))
+})

@@ -117,7 +117,8 @@ export function compileExact(
   // Joins and locks above may drop rows and ask for more than the limit. Each pass reads all rows, so there are three at most.
   return function* exact(run, only) {
     if (Number.isFinite(run.wanted) && !plan.ties) {
-      if (!(yield* pass((limited ??= sorting(plan.limit, plan.offset)), run.wanted, run, only))) return
+      limited ??= sorting(plan.limit, plan.offset)
+      if (run.given.size < run.wanted && !(yield* pass(limited, run.wanted, run, only))) return
       batch ??= sorting({ kind: 'const', value: BATCH_ROWS, type: OID.int8, typmod: -1 }, undefined)
       if (!(yield* pass(batch, BATCH_ROWS, run, only))) return
     }

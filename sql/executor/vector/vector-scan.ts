@@ -65,6 +65,8 @@ const MORE_EQUAL = 4
 const MORE_ROWS = 100
 /** When a search's rows have gone up and more are asked for, the next is made for so many times as many. */
 const DEEPER = 4
+/** A scan takes so many times as long when many of its rows are sorted. */
+const SORTED_SCAN = 2
 /** Of so few rows that another index names, the vectors are fetched from other nodes; more are measured there. */
 const FETCHED_ROWS_MAX = 64
 
@@ -143,7 +145,10 @@ function* nearest(site: Site, x: Execution): Steps {
   const sure = (): boolean => {
     if (site.keys !== undefined) return false
     const { effort, all } = chooseEffort(index, x.vectorSettings, run.depth, plan.share, false)
-    return !all && effort >= index.status.entries
+    // All candidates of a quantized graph are read, anew in each deeper search.
+    const isRereading = run.depth > wanted && index.spec.quantization !== 'none'
+    const part = isRereading ? Math.min(1, scanShare(spec.dimensions) * SORTED_SCAN) : 1
+    return !all && effort >= index.status.entries * part
   }
   // The rows that the index leaves out are few, or none.
   if (plan.others && (plan.nulls === 'first' || plan.nans === 'first')) {
