@@ -131,6 +131,7 @@ export interface VectorIndexStatus {
     readonly error: number
     /** Of queries that were really asked, where those find less than stored vectors. */
     readonly isAsked?: true
+    readonly ceiling?: number
   }[]
   /** Milliseconds since the epoch of the last finished build, and how long it took. */
   readonly builtAt: number | undefined

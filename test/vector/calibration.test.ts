@@ -278,6 +278,30 @@ describe('a calibration', () => {
     graph.close()
   })
 
+  test('has all measured where many real queries fall short at any effort, but not for a few', async () => {
+    const chance = random(5)
+    const gauss = () => Math.sqrt(-2 * Math.log(chance())) * Math.cos(2 * Math.PI * chance())
+    const around = (centre: Float32Array) => centre.map((x) => x + gauss() * 0.1)
+    const centres = Array.from({ length: 100 }, () => Float32Array.from({ length: 32 }, () => gauss() * 10))
+    const vectors = centres.flatMap((centre) => Array.from({ length: 60 }, () => around(centre)))
+    // With so few links the graph falls into parts.
+    const graph = await graphOf('l2', vectors, 2)
+    const linked = graph.slots
+    const isOver = () => false
+    const audited = { graph, linked, edition: 0, isOver, judging: () => graphJudge(graph, linked, isOver) }
+    const calibration = new Calibration()
+    calibration.restore([{ share: 1, depth: 10, effort: 10, recall: 0.99, error: 0 }])
+    const audit = new Audit()
+    const effortAfter = async (asked: Float32Array[]) => {
+      for (const packed of asked.map(around).map(bytesOf)) await audit.add({ packed, walked: packed }, audited)
+      calibration.takeAsked(audit.rowsBeside(calibration.table)!)
+      return calibration.effortFor(0.95, 10, 1, linked)
+    }
+    expect(await effortAfter(centres.slice(0, 32))).toBe(1280)
+    expect(await effortAfter(centres.slice(32, 64))).toBe(linked)
+    graph.close()
+  })
+
   test('tells what it measured, with its error', async () => {
     const chance = random(8)
     const graph = await graphOf(

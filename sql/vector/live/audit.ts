@@ -20,6 +20,8 @@ const DEVIATION_MIN = 0.1
 const COMPARED_AT = 0.9
 /** The latest so many, missing so much more, raise a doubt; so many that find less settle it. */
 const DOUBT = { queries: 4, missed: 0.15, settledBy: 64 }
+/** Standard errors by which the recall of so many may lie above what was measured. */
+const CEILING_ERRORS = 1
 /** Audits take this share of the time, of all indexes together; one that is in doubt may borrow so many milliseconds. */
 const TIME = { share: 0.02, borrowedMs: 1000 }
 /** An audit that takes longer for each vector in a graph's memory has waited for others' work. */
@@ -95,7 +97,7 @@ export class Audit {
     }
     const missed = stored.recall - meanAt(all.slice(-DOUBT.queries), step, 0).recall
     this.#isInDoubt = missed > DOUBT.missed && clearest.latest.length < DOUBT.settledBy
-    if (clearest.latest.length > 0) return rowsOf(clearest.latest)
+    if (clearest.latest.length > 0) return rowsOf(clearest.latest, all.slice(-DOUBT.settledBy))
     // What was learned before a restart is not unlearned from a few.
     return all.length < DOUBT.settledBy ? undefined : []
   }
@@ -129,9 +131,11 @@ async function measure(
 const meanAt = (all: readonly Recalls[], step: number, level: number): ReturnType<typeof meanOf> =>
   meanOf(all.map((recalls) => recalls[step]?.[level] ?? 1))
 
-const rowsOf = (all: readonly Recalls[]): readonly CalibrationRow[] =>
+const rowsOf = (clearest: readonly Recalls[], many: readonly Recalls[]): readonly CalibrationRow[] =>
   EFFORTS.flatMap((effort, step) =>
-    DEPTHS.map(
-      (depth, level): CalibrationRow => ({ share: 1, depth, effort, ...meanAt(all, step, level), isAsked: true }),
-    ),
+    DEPTHS.map((depth, level): CalibrationRow => {
+      const row = { share: 1, depth, effort, ...meanAt(clearest, step, level), isAsked: true } as const
+      const { recall, error } = meanAt(many, step, level)
+      return many.length < DOUBT.settledBy ? row : { ...row, ceiling: Math.min(1, recall + CEILING_ERRORS * error) }
+    }),
   ).filter(({ effort, depth }) => effort * 2 > depth)

@@ -133,9 +133,10 @@ export class Calibration {
     const curves = this.#curves.find((each) => each.share <= share) ?? this.#curves.at(-1)!
     // Too far from it to be guessed: the graph falls into parts.
     const stored = effortBy(curves, recall, limit) ?? slots
-    // Somebody's odd queries do not make scans of everybody's.
     const most = EFFORTS.at(-1)! + ROOM * Math.max(0, limit - NEAR)
-    const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? most, most)
+    // Somebody's odd queries do not make scans of everybody's: the average has to fall short.
+    const bound = (this.#askedCurves?.byDepth[0]!.at(-1)!.ceiling ?? 1) < recall ? Math.max(most, slots) : most
+    const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? bound, bound)
     // After a build or a load nothing is known yet, and whoever tries an index does so just then.
     const isUnknown = this.#table.length === 0 || (this.slots > 0 && slots > this.slots * OUTGROWN)
     const careful = Math.max(Math.min(slots / WALKED, most), isQuantized ? Math.min(slots, UNMEASURED) : 0)

@@ -14,6 +14,8 @@ export interface CalibrationRow {
   readonly error: number
   /** Of queries that were really asked (audit.ts), not of stored vectors. */
   readonly isAsked?: true
+  /** What such queries find at best, once there were too many to be somebody's odd ones. */
+  readonly ceiling?: number
 }
 
 /** The least depth, and the greatest that all queries are judged at. */
