@@ -135,7 +135,8 @@ export class Calibration {
     const stored = effortBy(curves, recall, limit) ?? slots
     const most = EFFORTS.at(-1)! + ROOM * Math.max(0, limit - NEAR)
     // Somebody's odd queries do not make scans of everybody's: the average has to fall short.
-    const bound = (this.#askedCurves?.byDepth[0]!.at(-1)!.ceiling ?? 1) < recall ? Math.max(most, slots) : most
+    const ceiling = this.#askedCurves?.byDepth[0]?.at(-1)?.ceiling ?? 1
+    const bound = ceiling < recall ? Math.max(most, slots) : most
     const asked = this.#askedCurves && Math.min(effortBy(this.#askedCurves, recall, limit) ?? bound, bound)
     // After a build or a load nothing is known yet, and whoever tries an index does so just then.
     const isUnknown = this.#table.length === 0 || (this.slots > 0 && slots > this.slots * OUTGROWN)
