@@ -16,6 +16,11 @@ test('a replica warns of a primary that is not its own, and of no other', { time
   await second.stop()
   expect(second.said).not.toContain(IGNORED)
 
+  const unsure = await start('second', '--mode', 'replica', '--primary', `127.0.0.2:${first.port}`)
+  await expect.poll(() => unsure.said, { timeout: LIMIT_MS }).toContain('another address of one of these')
+  expect(unsure.said).not.toContain('is no node')
+  await unsure.stop()
+
   const stranger = await start('stranger')
   const misled = await start('second', '--mode', 'replica', ...following(stranger))
   await expect

@@ -22,9 +22,17 @@ export async function warnOfStrangePrimary(
   // The members' password goes to no address but theirs.
   if (member !== undefined && !(await refuses(addressOf(member.address), identity, network !== undefined))) return
   const named = `${primary.host}:${primary.port}`
+  // A machine has more addresses than it tells.
+  const mayBeMember = member === undefined && members.some((each) => hasPort(each, primary.port))
+  const [cluster, advice] = mayBeMember
+    ? [
+        `that knows no node by the address ${named}`,
+        'If that is another address of one of these, all is well. To follow another cluster',
+      ]
+    : [`of which the server at ${named} is no node`, `To follow ${named}`]
   log.warn(
-    `--primary is ignored: ${folder} belongs to a cluster of which the server at ${named} is no node. This server goes on with that ` +
-      `cluster and its data (${members.map(({ name }) => name).join(', ')}). To follow ${named}, start it with an empty folder`,
+    `--primary is ignored: ${folder} belongs to a cluster ${cluster}. This server goes on with that ` +
+      `cluster and its data (${members.map(({ name }) => name).join(', ')}). ${advice}, start it with an empty folder`,
   )
 }
 
@@ -32,12 +40,14 @@ export async function warnOfStrangePrimary(
 async function memberAt({ host, port }: Address, members: readonly Contact[]): Promise<Contact | undefined> {
   const named = await namesOf(host)
   for (const member of members) {
-    const own = addressOf(member.address)
-    if (port !== own.port && port !== member.port) continue
-    if ((await namesOf(own.host)).some((name) => named.includes(name))) return member
+    if (!hasPort(member, port)) continue
+    if ((await namesOf(addressOf(member.address).host)).some((name) => named.includes(name))) return member
   }
   return undefined
 }
+
+const hasPort = (member: Contact, port: number): boolean =>
+  port === member.port || port === addressOf(member.address).port
 
 async function namesOf(host: string): Promise<readonly string[]> {
   const found = await lookup(host, { all: true }).catch(() => []) // a name that is not known stands for itself
