@@ -17,6 +17,8 @@ import type { Definitions } from './definitions.ts'
 import { redefined, type Source } from './source.ts'
 
 const ENDING_MS = 30_000
+const PREPARED = 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()'
+const PREPARED_MS = 10_000
 /** A setting of the database that means nothing to the server. */
 const STOPPED_FOR = 'alopex_migration.stopped_for'
 
@@ -105,8 +107,14 @@ export class AlopexSource implements Source {
   /** A hold ends by itself. */
   async release(): Promise<void> {}
 
-  prepareStop(name: string): Promise<void> {
-    return this.#alter(`SET ${STOPPED_FOR} = ${literal(name)}`)
+  async prepareStop(name: string): Promise<void> {
+    // One that lingers would make the stop fail, after all sessions had been ended for it.
+    const end = performance.now() + PREPARED_MS
+    for (let left = await column(this.#client, PREPARED); left.length > 0; await sleep(20)) {
+      if (performance.now() > end) throw stillPrepared(left[0]!)
+      left = await column(this.#client, `${PREPARED} AND gid = ANY ($1)`, [left])
+    }
+    await this.#alter(`SET ${STOPPED_FOR} = ${literal(name)}`)
   }
 
   stoppedFor(): Promise<string | undefined> {
@@ -115,11 +123,8 @@ export class AlopexSource implements Source {
 
   async stopWrites(): Promise<void> {
     await this.#refuseClients(MOVING)
-    const [prepared] = await column(
-      this.#client,
-      'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()',
-    )
-    if (prepared !== undefined) throw new Error(`the prepared transaction ${literal(prepared)} has to be ended first`)
+    const [prepared] = await column(this.#client, PREPARED)
+    if (prepared !== undefined) throw stillPrepared(prepared)
   }
 
   announce(address: string): Promise<void> {
@@ -157,6 +162,9 @@ export class AlopexSource implements Source {
     return setting?.slice(name.length + 1)
   }
 }
+
+const stillPrepared = (name: string): Error =>
+  new Error(`the prepared transaction ${literal(name)} has to be ended first`)
 
 /** Of a table that is not known, a change of definitions tells. */
 function changeOf({ change, old_row: old, new_row: row }: Told, table: Table | undefined): Change | undefined {
