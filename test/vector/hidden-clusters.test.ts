@@ -65,3 +65,22 @@ test('a join that drops nearly all rows leaves a quantized index for one exact s
   expect(plan).toContain('Search Method: exact scan')
   expect(await database.rows(`${query} limit 10`)).toEqual(await database.rows(`${query} + 0 limit 10`))
 })
+
+test('a search for one row gets past a large cluster too', async () => {
+  await database.run(`create table loose (id int primary key, topic int, v vector(48));
+    insert into loose select i, topic, ${around(1.5, 'i')} from generate_series(1, 30000) i join topic on topic = i % 40;
+    create index on loose using hnsw (v vector_l2_ops) with (quantization = bit);
+    analyze loose`)
+  await database.ready()
+  while (database.indexes().some(({ status }) => status.calibration.length === 0)) await setTimeout(20)
+  const points = await database.rows(
+    `select ${around(1.5, '(90000 + n)')} from generate_series(0, 199) n join topic on topic = n % 40`,
+  )
+  let found = 0
+  for (const [point] of points) {
+    const nearest = async (tail: string) =>
+      (await database.rows(`select id from loose where topic >= 20 order by (v <-> '${point}') ${tail} limit 1`))[0]![0]
+    if ((await nearest('')) === (await nearest('+ 0'))) found++
+  }
+  expect(found / points.length).toBeGreaterThanOrEqual(0.95)
+}, 300_000)

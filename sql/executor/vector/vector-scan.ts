@@ -56,6 +56,8 @@ const TRUSTED_ROWS = 64
 const SEARCHES = 3
 /** It is also begun anew when enough have passed, but from so many times further down than its effort was chosen for. */
 const TOO_DEEP = 2
+/** A search that is begun anew is for so many rows at least: for fewer it would not get past the rows that were dropped. */
+const WIDER_ROWS = 4
 /** Hits whose distances differ by less (relatively) may be in another order than the operator has them. */
 const TIE = 1e-5
 /** Of rows that another index names, so many more than are wanted are put in order: some may not pass what else is asked, or are as near as the last. */
@@ -359,10 +361,11 @@ function* searched(
       if (!mayWiden) continue
       // Fewer pass than was estimated. Scarce rows are the last of their depth, which are missed most: so it goes twice as deep.
       expected = scarce === undefined ? Math.max(passed, 0.5) / fetched : scarce / 2
+      const sought = Math.max(depth, WIDER_ROWS)
       const wider =
         rows === undefined
-          ? chooseEffort(index, x.vectorSettings, depth, expected, false)
-          : gatheredEffort(index, x.vectorSettings, depth / expected, rows.count)
+          ? chooseEffort(index, x.vectorSettings, sought, expected, false)
+          : gatheredEffort(index, x.vectorSettings, sought / expected, rows.count)
       effort = Math.max(wider.effort, effort! * 2)
       note(run, 'Effort', effort)
       searches++
