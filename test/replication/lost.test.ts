@@ -47,6 +47,9 @@ test('every lost change is listed, and none is replayed over a newer one', { tim
     `update t set note = 'newer' where id in (1, 3, 7); delete from t where id in (2, 4);
      update keyless set note = 'newer'; alter table widened alter n type bigint`,
   )
+  // A new primary keeps what an absent node may be reading, until one of its looks, each second, finds that node gone.
+  await waitForReplicas(second, '100ms')
+  await ask(second, 'select pg_sleep(2)')
   await ask(second, 'vacuum')
   await first.start()
   await untilAnswer(first, 'select count(*) > 0 from alopex_lost', [[true]])
