@@ -182,6 +182,8 @@ test(
     await ask(first, 'create table kept (n int)')
     await untilAnswer(first, POLICY, [['semi-sync']])
     await untilAnswer(second, 'select count(*)::int from kept', [[0]])
+    // The time comes with a heartbeat, as a replica's own lag does.
+    await untilAnswer(second, "select lag_bytes is not null from alopex_nodes where name = 'second'", [[true]])
     process.kill(second.pid, 'SIGSTOP')
     await untilAnswer(first, POLICY, [['async']])
     await ask(first, 'insert into kept values (1)')
