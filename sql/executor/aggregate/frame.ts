@@ -111,17 +111,13 @@ function compileBound(
   }
   if (plan.mode === 'rows')
     return (x) => {
-      let distance: number | undefined
-      return () => (i) => {
-        distance ??= Number(offsetOf(x)) * (preceding ? -1 : 1)
-        return i + distance + (ending ? 1 : 0)
-      }
+      const distance = Number(offsetOf(x)) * (preceding ? -1 : 1)
+      return () => (i) => i + distance + (ending ? 1 : 0)
     }
   if (plan.mode === 'groups')
     return (x) => {
-      let distance: number | undefined
+      const distance = Number(offsetOf(x)) * (preceding ? -1 : 1)
       return (p) => (i) => {
-        distance ??= Number(offsetOf(x)) * (preceding ? -1 : 1)
         const group = p.groupOf[i]! + distance + (ending ? 1 : 0)
         return group < 0 ? 0 : (p.groupStart[group] ?? p.rows.length)
       }
@@ -149,14 +145,13 @@ function compileRangeBound(
   const { nullsFirst } = key
   return (x) => {
     const valueAt = order.bind(x)
-    let offset: Value | undefined
+    const offset = offsetOf(x)
     let inRange: Callable | undefined
     return ({ rows, from, to }) => {
       let at = from
       let current: Value | undefined
       let of = -1
       return (i) => {
-        offset ??= offsetOf(x)
         inRange ??= bindNullSafe(site, x.context)
         if (of !== i) {
           current = valueAt(rows[i]!)

@@ -50,3 +50,8 @@ with recursive endless (n) as (select 1 union all select n + 1 from endless) sel
 prepare around (int) as with recursive endless (n) as (select 1 union all select n + 1 from endless) select * from (select n, sum(n) over (rows $1 preceding) s, lag(n, $1 + 1) over () from endless) s where s > 9000 limit 2;
 execute around (2);
 select lag(id, 1 / (id - id)) over () from readings where id < 0;
+select row_number() over (order by i rows -1 preceding) from generate_series(1, 3) i;
+select rank() over (order by i groups between current row and null following) from generate_series(1, 3) i;
+select sum(i) over (order by i range null::int preceding) from generate_series(1, 0) i;
+select sum(i) over (order by i rows (select -1) preceding) from generate_series(1, 3) i limit 0;
+select sum(i) over (order by i rows (select 1) preceding) from generate_series(1, 3) i;
