@@ -1,6 +1,6 @@
 /** What a command has made or altered, as pg_event_trigger_ddl_commands() tells it: read from the editor's changes. */
 
-import type { RangeVar } from '@pgsql/types'
+import type { CreateStmt, RangeVar } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import type { CommentRow, NamespaceRow, PublicationRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
@@ -78,14 +78,20 @@ export function addressesOf(
   if (created.length > 0 && ['CREATE TYPE', 'CREATE INDEX', 'CREATE SCHEMA'].includes(tag)) return created.slice(0, 1)
   // IF NOT EXISTS has found one.
   if (tag.startsWith('CREATE') && fates.length === 0) return []
-  if (created.length > 0) return created.sort((a, b) => ORDER.indexOf(a.tag) - ORDER.indexOf(b.tag))
+  const sequences = made.filter(({ kind, row }) => kind === 'relation' && (row as RelationRow).sequence?.ownedBy)
+  const onSequences = (tag: string): ChangedObject[] =>
+    sequences.map((fate) => ({ classOid: CLASS.relation, object: fate.oid, sub: 0, tag }))
+  if (tag === 'CREATE TABLE')
+    return [...inOrder(created), ...foreignKeysAdded(node, created), ...onSequences('ALTER SEQUENCE')]
+  if (created.length > 0) return inOrder(created)
   const part = partsOf(fates, tag)
   if (part !== undefined) return [part]
   const named = relationNamed(ddl, node)
   if (named !== undefined) {
     const { renameType, newname } = node as { renameType?: string; newname?: string }
     const column = renameType === 'OBJECT_COLUMN' ? named.columns.find((each) => each.name === newname) : undefined
-    return one(CLASS.relation, named.oid, column?.number ?? 0)
+    const altered = one(CLASS.relation, named.oid, column?.number ?? 0)
+    return [...onSequences('CREATE SEQUENCE'), ...altered, ...onSequences('ALTER SEQUENCE')]
   }
   const changed = fates.find(({ kind }) => MAIN[kind] !== undefined)
   return changed === undefined ? [] : one(MAIN[changed.kind]!, changed.oid)
@@ -98,6 +104,18 @@ export const without = <Part extends { readonly oid: Oid }>(
 
 /** A table's sequences come before it, its indexes after it. */
 const ORDER = ['CREATE SCHEMA', 'CREATE SEQUENCE', 'CREATE TABLE', 'CREATE INDEX']
+const inOrder = (created: readonly ChangedObject[]): ChangedObject[] =>
+  created.toSorted((a, b) => ORDER.indexOf(a.tag) - ORDER.indexOf(b.tag))
+
+/** PostgreSQL adds a new table's own foreign keys by one command of their own. */
+function foreignKeysAdded(node: unknown, created: readonly ChangedObject[]): ChangedObject[] {
+  const parts = ((node as CreateStmt).tableElts ?? []).flatMap((element) =>
+    'ColumnDef' in element ? (element.ColumnDef.constraints ?? []) : [element],
+  )
+  if (!parts.some((part) => 'Constraint' in part && part.Constraint.contype === 'CONSTR_FOREIGN')) return []
+  return created.filter(({ tag }) => tag === 'CREATE TABLE').map((table) => ({ ...table, tag: 'ALTER TABLE' }))
+}
+
 const MAIN: Partial<Record<Change['kind'], Oid>> = {
   relation: CLASS.relation,
   type: CLASS.type,
