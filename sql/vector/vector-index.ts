@@ -48,9 +48,17 @@ export interface VectorIndexSpec {
   readonly tenantColumns: number
 }
 
+/** That share of the `depth` nearest entries is to be found. */
+export interface Aim {
+  readonly recall: number
+  readonly depth: number
+}
+
 export interface SearchOptions {
   /** Candidates the graph keeps while it searches (ef). */
   readonly effort: number
+  /** What the effort was chosen for, unless somebody has set it. */
+  readonly aim?: Aim | undefined
   /** Every entry is measured, without a walk: nothing is missed. `effort` is then how many come at a time. */
   readonly all?: boolean
   /** It uses no other thread. */

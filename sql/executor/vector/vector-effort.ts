@@ -8,7 +8,7 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import type { Plan } from '../../plan/plan.ts'
 import { WALKED } from '../../vector/live/calibration.ts'
 import type { VectorSettings } from '../../vector/settings.ts'
-import type { VectorIndex, VectorIndexes, VectorIndexSpec } from '../../vector/vector-index.ts'
+import type { Aim, VectorIndex, VectorIndexes, VectorIndexSpec } from '../../vector/vector-index.ts'
 
 type VectorScan = Extract<Plan, { kind: 'vector-scan' }>
 
@@ -17,6 +17,7 @@ export interface Effort {
   readonly why: string
   /** By somebody, not by the index. */
   readonly isSet: boolean
+  readonly aim?: Aim
   /** A walk would look at as much as there is, or something might be missed: every entry is measured, and so many come at a time. */
   readonly all: boolean
 }
@@ -58,7 +59,7 @@ export function chooseEffort(
   }
   const recall = share < 1 ? 1 - (1 - minRecall) * FILTERED : minRecall
   const effort = index.effortFor(recall, depth, allowed ? share : 1)
-  return chosen(effort, `recall ${minRecall}`, false, WALKED)
+  return { aim: { recall, depth }, ...chosen(effort, `recall ${minRecall}`, false, WALKED) }
 }
 
 export const isEffortSet = ({ method }: VectorIndexSpec, settings: VectorSettings): boolean =>

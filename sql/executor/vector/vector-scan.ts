@@ -373,7 +373,7 @@ function* searched(
       for (const key of keys) seen.add(key)
       reached = Math.max(reached, distances.at(-1) ?? reached)
       search.close()
-      search = searchOf(index, run, { effort, all: wider.all, tenant, allow: rows })
+      search = searchOf(index, run, { effort, aim: wider.aim, all: wider.all, tenant, allow: rows })
       isSure = wider.all
       answers = -1
     }
@@ -493,10 +493,10 @@ function* proposals(
   const { plan, spec } = site
   const settings = x.vectorSettings
   if (keys === undefined) {
-    const { effort, isSet, all } = chooseEffort(index, settings, depth, plan.share, false)
+    const { effort, aim, isSet, all } = chooseEffort(index, settings, depth, plan.share, false)
     if (all) note(run, 'Search Method', 'every entry measured')
     note(run, 'Effort', effort)
-    const search = searchOf(index, run, { effort, all, tenant, allow: undefined })
+    const search = searchOf(index, run, { effort, aim, all, tenant, allow: undefined })
     const open = isSet || plan.filter === undefined ? undefined : effort
     return { search, rows: undefined, effort: open, expected: plan.share, isSure: all }
   }
@@ -516,10 +516,10 @@ function* proposals(
     const search = new Gathered(index, x, query, rows, first, tenant, nearest)
     return { search, rows, effort: undefined, expected: 1, isSure: true }
   }
-  const { effort, isSet, all } = graph
+  const { effort, aim, isSet, all } = graph
   note(run, 'Search Method', `graph over ${rows.count} gathered rows`)
   note(run, 'Effort', effort)
-  const search = searchOf(index, run, { effort, all, tenant, allow: rows })
+  const search = searchOf(index, run, { effort, aim, all, tenant, allow: rows })
   return { search, rows, effort: isSet || plan.rest === undefined ? undefined : effort, expected: 1, isSure: all }
 }
 

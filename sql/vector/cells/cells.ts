@@ -22,6 +22,10 @@ export interface Cells {
   readonly centres: Float32Array
   /** Measured: so many entries are read, cell after cell, until a share of the `depth` nearest is among them. */
   readonly reach: readonly { readonly depth: number; readonly recall: number; readonly entries: number }[]
+  /** `reach` holds for queries whose `strangeness` is no more than this. Earlier files do not say. */
+  readonly familiar?: number
+  /** For the inner product: how far each cell's vectors deviate from its centre along one axis. */
+  readonly deviations?: readonly number[]
 }
 
 export const cellKey = (cell: number): Key => String.fromCharCode(cell >> 8, cell & 255) as Key
@@ -64,17 +68,28 @@ export function readCells(kv: Kv, spec: VectorIndexSpec): Cells | undefined {
   return found && unpackCells(found.buffer.subarray(found.start, found.end))
 }
 
-/** Numbers of cells, the nearest first. */
-export function nearestCells(
-  spec: VectorIndexSpec,
-  { centres, counts, dimensions }: Cells,
-  query: VectorValue,
-): number[] {
+type Centres = Pick<Cells, 'centres' | 'counts' | 'dimensions'>
+
+const ofCentres = ({ centres, counts, dimensions }: Centres, measure: (centre: Float32Array) => number): number[] =>
+  counts.map((_, cell) => measure(centres.subarray(cell * dimensions, (cell + 1) * dimensions)))
+
+/** How far a vector, as `directed` gives it, lies from the nearest centre. The length of a query changes no order of inner products. */
+export function strangeness({ metric }: VectorIndexSpec, cells: Centres, vector: Float32Array): number {
+  const measure = DISTANCES[metric === 'inner-product' ? 'cosine' : 'l2-squared']
+  const distances = ofCentres(cells, (centre) => measure(vector, centre))
+  return Math.min(...distances.filter((distance) => !Number.isNaN(distance)))
+}
+
+/** A cell's greatest inner products lie about so many deviations above its centre's. */
+const DEVIATIONS = 2
+
+/** Numbers of cells, the nearest first. A strange query has little in common with any centre, and its nearest lie in wide cells. */
+export function nearestCells(spec: VectorIndexSpec, cells: Cells, query: Float32Array, isStrange: boolean): number[] {
   const metric = CELL_METRICS[spec.metric]!
-  const wanted = directed(spec, query)
   const sign = metric === 'inner-product' ? -1 : 1
-  const distances = counts.map(
-    (_, cell) => sign * DISTANCES[metric](wanted, centres.subarray(cell * dimensions, (cell + 1) * dimensions)),
+  const hope = isStrange ? DEVIATIONS * Math.sqrt(DISTANCES['inner-product'](query, query)) : 0
+  const distances = ofCentres(cells, (centre) => sign * DISTANCES[metric](query, centre)).map(
+    (distance, cell) => distance - hope * (cells.deviations?.[cell] ?? 0),
   )
-  return counts.map((_, cell) => cell).sort((a, b) => distances[a]! - distances[b]!)
+  return distances.map((_, cell) => cell).sort((a, b) => distances[a]! - distances[b]!)
 }

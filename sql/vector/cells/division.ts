@@ -6,7 +6,7 @@ import type { Key } from '../../../storage/keys/brand.ts'
 import { fromHalves, toHalves } from '../../types/vector/half.ts'
 import { kernelMemory, PAGE_BYTES, VectorKernel } from '../../types/vector/kernel.ts'
 import type { VectorIndexSpec } from '../vector-index.ts'
-import { CELL_METRICS, type Cells } from './cells.ts'
+import { CELL_METRICS, type Cells, strangeness } from './cells.ts'
 
 export interface Sampled {
   readonly key: Key
@@ -25,6 +25,8 @@ const DEPTHS = [10, 100]
 const RECALLS = [0.5, 0.8, 0.9, 0.95, 0.97, 0.98, 0.99, 0.995]
 /** Other queries are not quite like those that were measured. */
 const SPARE = 0.4
+/** Of so many vectors it is noted how strange they are; a query that is stranger than this share of them is like none that was measured. */
+const COMPARED = { count: 256, share: 0.98 }
 
 const cellsOf = (entries: number): number => Math.min(CELLS_MAX, Math.round(Math.sqrt(entries)))
 
@@ -51,6 +53,11 @@ export class Division {
   readonly #toQueries: Float32Array
   readonly #asked: readonly Asked[]
   readonly #counts: number[]
+  /** For each cell, the sum of its vectors' squared distances from the centre. */
+  readonly #squares: number[]
+  readonly #strangenesses: number[] = []
+  readonly #stride: number
+  #placed = 0
 
   /** The sample is in random order. */
   constructor(spec: VectorIndexSpec, entries: number, sample: readonly Sampled[]) {
@@ -72,6 +79,8 @@ export class Division {
     this.#queries = queries!
     this.#toQueries = toQueries!
     this.#counts = new Array<number>(cells).fill(0)
+    this.#squares = new Array<number>(cells).fill(0)
+    this.#stride = Math.ceil(entries / COMPARED.count)
     this.#asked = asked.map((each) => ({ ...each, distances: [], cells: [] }))
     for (const [i, { vector }] of asked.entries()) this.#queries.set(vector, i * dimensions)
     this.#settle(sample)
@@ -112,6 +121,8 @@ export class Division {
   place(key: Key, vector: Float32Array): number {
     const cell = this.#nearest(vector)
     this.#counts[cell]!++
+    this.#squares[cell]! += this.#toCentres[cell]!
+    if (this.#placed++ % this.#stride === 0) this.#strangenesses.push(strangeness(this.#spec, this.#cells, vector))
     const metric = CELL_METRICS[this.#spec.metric]!
     const distances = this.#toQueries
     this.#kernel.distanceMany(metric, vector, this.#queries, this.#asked.length, this.#dimensions, distances)
@@ -134,7 +145,17 @@ export class Division {
         entries: all[Math.ceil((recall + (1 - recall) * SPARE) * all.length) - 1]!,
       }))
     })
-    return { dimensions: this.#dimensions, counts: this.#counts, centres: this.#centres.slice(), reach }
+    const compared = this.#strangenesses.filter(Number.isFinite).sort((a, b) => a - b)
+    const familiar = compared[Math.floor(COMPARED.share * compared.length)] ?? 0
+    const cells = { ...this.#cells, centres: this.#centres.slice(), reach, familiar }
+    if (this.#spec.metric !== 'inner-product') return cells
+    const deviation = (sum: number, cell: number): number =>
+      Number(Math.sqrt(sum / Math.max(1, this.#counts[cell]!) / this.#dimensions).toPrecision(3))
+    return { ...cells, deviations: this.#squares.map(deviation) }
+  }
+
+  get #cells(): Pick<Cells, 'centres' | 'counts' | 'dimensions'> {
+    return { dimensions: this.#dimensions, counts: this.#counts, centres: this.#centres }
   }
 
   /** For each cell, how many entries a search from `vector` reads before it. */
