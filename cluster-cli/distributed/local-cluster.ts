@@ -34,6 +34,7 @@ const HOST = '127.0.0.1'
 const LOOK_MS = 50
 /** Nodes that run have elected their leaders by then; one that stops has closed its store. */
 const PATIENCE_MS = 120_000
+const SILENT_MS = 10_000
 const ASKING_MS = 5000
 export const NODES_MAX = 9
 
@@ -44,6 +45,13 @@ export interface LocalNode {
 }
 
 type Fill = (store: string) => Promise<unknown>
+
+/** Silence would look like a hang. */
+function tellingIfLong<T>(what: () => string, waiting: Promise<T>): Promise<T> {
+  const tell = (): boolean => process.stderr.write(`waiting for ${what()}, for about ${PATIENCE_MS / 1000} s at most\n`)
+  const timer = setTimeout(tell, SILENT_MS)
+  return waiting.finally(() => clearTimeout(timer))
+}
 
 export class LocalCluster {
   readonly folder: string
@@ -141,7 +149,7 @@ export class LocalCluster {
       await this.#launch(node, members)
       members.push(node)
     }
-    const removed = await this.#untilServing()
+    const removed = await tellingIfLong(() => 'all nodes to serve', this.#untilServing())
     for (const node of removed) await this.forget(node)
     return { started: stopped.filter((node) => !removed.includes(node)), removed }
   }
@@ -205,7 +213,7 @@ export class LocalCluster {
       const ended = this.nodes.find((node) => !removed.includes(node) && this.pidOf(node) === undefined)
       if (ended !== undefined) throw new Error(`${ended.name} has ended meanwhile. Its log is in ${this.folder}`)
       if (performance.now() > end)
-        throw new Error(`the nodes do not all serve: ${lack}. Their logs are in ${this.folder}`)
+        throw new Error(`the nodes do not all serve: ${lack}\nTheir logs are in ${this.folder}`)
     }
   }
 
@@ -229,13 +237,18 @@ export class LocalCluster {
       const pid = this.pidOf(node)
       return pid !== undefined && process.kill(pid, 'SIGTERM')
     })
-    for (const end = performance.now() + PATIENCE_MS; ; await sleep(LOOK_MS)) {
-      const slow = running.find((node) => this.pidOf(node) !== undefined)
-      if (slow === undefined) break
-      if (performance.now() > end) throw new Error(`${slow.name} has not stopped: process ${this.pidOf(slow)}`)
-    }
+    const slow = (): string[] => running.filter((node) => this.pidOf(node) !== undefined).map(({ name }) => name)
+    await tellingIfLong(() => `${slow().join(', ')} to stop`, this.#untilEnded(running))
     for (const node of nodes) rmSync(this.#pidFile(node), { force: true })
     return running
+  }
+
+  async #untilEnded(nodes: readonly LocalNode[]): Promise<void> {
+    for (const end = performance.now() + PATIENCE_MS; ; await sleep(LOOK_MS)) {
+      const slow = nodes.find((node) => this.pidOf(node) !== undefined)
+      if (slow === undefined) return
+      if (performance.now() > end) throw new Error(`${slow.name} has not stopped: process ${this.pidOf(slow)}`)
+    }
   }
 
   /** Stops a node that is a member no longer, for good. Its store stays. */

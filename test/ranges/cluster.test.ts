@@ -18,13 +18,15 @@ const COMMAND = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.u
 const env = { ...process.env, ALOPEX_HTTP_PORT: 'off', ALOPEX_GRPC_PORT: 'off', ALOPEX_THREADS: '1' }
 const folder = mkdtempSync(join(tmpdir(), 'alopex-distributed-'))
 let nodes: readonly TestServer[]
+/** A busy machine brings it about at any time. */
+const LONG_WAIT = /^waiting for .* at most\n/m
 
 /** In the folder where `./cluster` is. */
 const cluster = (...args: string[]) => clusterWith({}, ...args)
 const clusterWith = (variables: NodeJS.ProcessEnv, ...args: string[]): Promise<{ code: number; text: string }> =>
   new Promise((resolve) => {
     execFile(process.execPath, [COMMAND, ...args], { cwd: folder, env: { ...env, ...variables } }, (error, out, err) =>
-      resolve({ code: error === null ? 0 : Number(error.code), text: out + err }),
+      resolve({ code: error === null ? 0 : Number(error.code), text: out + err.replace(LONG_WAIT, '') }),
     )
   })
 const status = async () => JSON.parse((await cluster('status', '--json')).text) as ClusterStatus
@@ -101,6 +103,17 @@ test('commands that start and stop take turns, however they name the folder', { 
   expect(starts.filter(({ text }) => text.includes('all nodes run already'))).toHaveLength(2)
   expect((await cluster('stop', '--data', 'two')).text).toBe('stopped node1\n')
   expect(await freePortFrom(port)).toBe(port)
+})
+
+test('a stop says for which node it waits', { timeout: LIMIT_MS }, async () => {
+  const port = await freePorts()
+  await cluster('init', '--data', 'frozen', '--nodes', '1', '--port', `${port}`, '--cluster-port', `${port + 1}`)
+  const pid = Number(readFileSync(join(folder, 'frozen', 'node1.pid'), 'utf8'))
+  process.kill(pid, 'SIGSTOP')
+  const stopping = spawn(process.execPath, [COMMAND, 'stop', '--data', 'frozen'], { cwd: folder, env })
+  const [told] = await once(stopping.stderr, 'data').finally(() => process.kill(pid, 'SIGCONT'))
+  expect(String(told)).toMatch(/^waiting for node1 to stop/)
+  expect(await once(stopping, 'close')).toEqual([0, null])
 })
 
 test('a folder that is still being filled is no cluster to start', async () => {
