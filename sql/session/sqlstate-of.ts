@@ -71,7 +71,7 @@ const WORDS = {
         })
       : sqlError('57P03', `range ${range} has no leader`, {
           detail: 'Nothing was written.',
-          hint: 'A majority of its nodes has to be running: see alopex_ranges().',
+          hint: 'Its nodes elect one within seconds, if a majority of them is running: see alopex_ranges().',
         }),
   'commit-unknown': ({ commit }: KvReason & { kind: 'commit-unknown' }) =>
     sqlError('08007', 'the outcome of the commit is not known', {
