@@ -54,6 +54,7 @@ import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
 import { hasArrivals, senderIdleMs, serveArrivals, useSpareCore } from './socket-pump.ts'
 import { freeCoresMeter } from './threads/cores.ts'
+import { hearThreadsNow } from './threads/reports.ts'
 import { workerThreads } from './threads/workers.ts'
 
 export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
@@ -139,6 +140,7 @@ function databaseOpener(
         serve() {
           Bundle.serveRest()
           serveArrivals()
+          hearThreadsNow()
         },
       },
       vectorFolder: join(path, 'vector'),

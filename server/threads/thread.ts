@@ -10,16 +10,15 @@ import { serveLoans } from './borrower.ts'
 import { packageVersion, type ThreadData } from './workers.ts'
 
 export async function serveThread(): Promise<void> {
-  const { path, spillFolder, answers, bell, heaps, line, version: running } = workerData as ThreadData
+  const { path, spillFolder, reports, answers, bell, heaps, line, version: running } = workerData as ThreadData
   const version = packageVersion()
   if (running !== version) throw new Error(`version ${version} was installed while ${running} runs: restart the server`)
   shareHeaps(heaps)
-  const port = parentPort!
   const local = openRocksEngine({ path })
   const engine = line === undefined ? local : (await import('../cluster/far/line.ts')).threadEngineOver(local, line)
   const mirrors = new Mirrors({
     readerAt: (snapshot, ahead) => readerAt(engine, snapshot, ahead),
-    report: (report) => port.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
+    report: (report) => reports.postMessage(report, report.kind === 'rows' ? [report.rows.buffer as ArrayBuffer] : []),
     answer() {
       while (Atomics.exchange(bell, 0, 0) === 0) Atomics.wait(bell, 0, 0)
       return receiveMessageOnPort(answers)!.message as unknown
@@ -27,6 +26,6 @@ export async function serveThread(): Promise<void> {
   })
   mirrors.furnishThread(spillFolder)
   const [jobs, loans] = [serveFragments(mirrors, { sliceMs: 4, staysInProcess: true }), serveLoans(mirrors)]
-  port.on('message', (order: Order) => ('job' in order ? jobs(order) : loans(order)))
+  parentPort!.on('message', (order: Order) => ('job' in order ? jobs(order) : loans(order)))
   mirrors.host.report({ kind: 'ready' })
 }

@@ -14,6 +14,7 @@ import { heapBytesMax, measureHeap, type SharedHeaps, shareHeaps } from '../../s
 import type { ThreadLine } from '../cluster/far/messages.ts'
 import { senderIdleMs } from '../socket-pump.ts'
 import { freeCoresMeter, THREADS_MAX } from './cores.ts'
+import { Reports } from './reports.ts'
 
 export interface ThreadPlace {
   /** The store's folder. */
@@ -21,6 +22,7 @@ export interface ThreadPlace {
   readonly spillFolder: string
 }
 export interface ThreadData extends ThreadPlace {
+  readonly reports: MessagePort
   readonly answers: MessagePort
   readonly bell: Int32Array
   readonly heaps: SharedHeaps
@@ -67,19 +69,21 @@ function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefi
   const own = usedMb.indexOf(0, 1)
   if (own < 0) throw new Error('too many threads have not ended yet')
   const { port1: answers, port2 } = new MessageChannel()
+  const reports = new Reports(events)
   const bell = new Int32Array(new SharedArrayBuffer(4))
   const worker = new Worker(new URL('../bin/thread.js', import.meta.url), {
     // A program's flags may not suit a thread: with --input-type none starts.
     execArgv: [],
     workerData: {
       ...place,
+      reports: reports.port,
       answers: port2,
       bell,
       heaps: { used: usedMb, own, bytesMax: heapBytesMax() },
       version: packageVersion(),
       line,
     } satisfies ThreadData,
-    transferList: line === undefined ? [port2] : [port2, line.port],
+    transferList: [reports.port, port2, ...(line === undefined ? [] : [line.port])],
     resourceLimits: {
       maxOldGenerationSizeMb: Math.max(SHARE_MB_MIN, ownHeapMb()),
       maxYoungGenerationSizeMb: YOUNG_MB,
@@ -87,12 +91,13 @@ function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefi
   })
   usedMb[own] = 1
   let failure: Error | undefined
-  worker.on('message', events.report)
+  reports.listen()
   worker.on('error', (error) => {
     failure = error
   })
   worker.on('exit', (code) => {
     usedMb[own] = 0
+    reports.close()
     answers.close()
     events.ended(failure?.message ?? `exit code ${code}`)
   })

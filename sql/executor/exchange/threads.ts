@@ -37,6 +37,8 @@ export interface Link {
 }
 export interface LinkEvents {
   readonly report: (report: Report) => void
+  /** Whether it can be heard from the middle of a statement. */
+  readonly mayInterrupt: (report: Report) => boolean
   /** Once, whatever ended it. */
   readonly ended: (why: string) => void
 }
@@ -58,6 +60,8 @@ export interface Owner {
   serve(request: Request): void
   /** The thread is to give it back, or its client has gone. */
   wantedBack(): void
+  /** Its session has answered all that it was sent. */
+  isAtRest(): boolean
   returned(unread: Uint8Array, unsent: Uint8Array, unnamed: Unnamed): void
   lost(why: string): void
 }
@@ -252,6 +256,7 @@ export class Thread {
     // One that was retired may have a successor before it has ended.
     const link: Link = this.#options.start({
       report: (report) => link === this.#link && this.#hear(report),
+      mayInterrupt: (report) => this.#mayInterrupt(report),
       ended: (why) => link === this.#link && this.#ended(why),
     })
     return link
@@ -267,6 +272,13 @@ export class Thread {
     this.#retiring = Promise.all([this.#retiring, this.#link?.close()]).then(() => undefined)
     this.#link = undefined
     this.isReady = false
+  }
+
+  /** Only what is about sessions that cannot be the interrupted one; a tally merely counts. */
+  #mayInterrupt(report: Report): boolean {
+    if (report.kind === 'question') return this.#owners.has(report.asker)
+    if (report.kind === 'returned') return this.#owners.get(report.loan)?.isAtRest() === true
+    return report.kind === 'requests' || report.kind === 'tally'
   }
 
   #hear(report: Report): void {

@@ -219,6 +219,7 @@ export class Lending implements Lender<Backend>, OtherThreads {
       count: (tally) => loan.count(tally),
       serve: (request) => loan.serve(request),
       wantedBack: () => loan.wantBack(),
+      isAtRest: () => loan.isAtRest,
       returned(unread, unsent, unnamed) {
         ended()
         loan.leaveUnnamed(unnamed)

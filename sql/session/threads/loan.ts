@@ -41,6 +41,8 @@ export class Loan implements Away {
   #asked: { readonly loan: number; readonly isEntered: boolean } | undefined
   /** The thread has been told so, or will be with the reply. */
   #isOver = false
+  /** The last reply left nothing to be done. */
+  #isBetween = true
 
   constructor(session: Backend, connection: Lendable, host: LoanHost) {
     this.#session = session
@@ -112,9 +114,14 @@ export class Loan implements Away {
     return this.#asked !== undefined
   }
 
+  get isAtRest(): boolean {
+    return !this.isAsked && this.#isBetween
+  }
+
   answered(answer: string, isBetween: boolean): void {
     const { loan, isEntered } = this.#asked!
     this.#asked = undefined
+    this.#isBetween = isBetween
     // It may have failed before it ran.
     this.#session.attempt?.takeOver()
     if (!isEntered) this.#offers.noteRun()
