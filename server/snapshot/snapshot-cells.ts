@@ -69,12 +69,14 @@ function sampled(
 ): { readonly entries: number; readonly vectors: readonly Sampled[] } | undefined {
   let entries = 0
   let dimensions = 0
+  let greatest = 0
   for (const { vector } of vectorsOf(engine, spec)) {
     // An index may hold vectors of any length.
     if (entries++ > 0 && vector.length !== dimensions) return undefined
     dimensions = vector.length
+    for (const element of vector) greatest = Math.max(greatest, Math.abs(element))
   }
-  const size = sampleSize(spec, entries, dimensions)
+  const size = sampleSize(spec, entries, dimensions, greatest)
   if (size === 0) return undefined
   const random = randomNumbers(entries)
   const vectors: Sampled[] = []

@@ -16,9 +16,11 @@ function vectorMakers() {
   const normal = () => Math.sqrt(-2 * Math.log(uniform())) * Math.cos(2 * Math.PI * uniform())
   const anywhere = () => Array.from({ length: DIMENSIONS }, normal)
   const centres = Array.from({ length: 30 }, anywhere)
+  const clustered = () => centres[Math.floor(uniform() * centres.length)]!.map((each) => each + 0.6 * normal())
   return {
     anywhere,
-    clustered: () => centres[Math.floor(uniform() * centres.length)]!.map((each) => each + 0.6 * normal()),
+    clustered,
+    huge: () => clustered().map((each) => each * 1e6),
     'of many lengths'() {
       const length = Math.exp(normal())
       return anywhere().map((each) => length * (1 + each))
@@ -30,6 +32,7 @@ test.each([
   ['clustered', 'vector_l2_ops', '<->'],
   ['clustered', 'vector_cosine_ops', '<=>'],
   ['of many lengths', 'vector_ip_ops', '<#>'],
+  ['huge', 'vector_l2_ops', '<->'],
 ] as const)('vectors that are %s, by %s', async (kind, operatorClass, operator) => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
@@ -63,7 +66,7 @@ test.each([
 
   const familiar = await searches(makers[kind])
   expect(familiar.recall).toBeGreaterThanOrEqual(0.93)
-  expect(familiar.shareRead).toBeLessThan(0.15)
+  if (kind !== 'huge') expect(familiar.shareRead).toBeLessThan(0.15)
   expect((await searches(makers.anywhere)).recall).toBeGreaterThanOrEqual(0.93)
   expect((await searches(makers.anywhere, 'id > 600')).recall).toBeGreaterThanOrEqual(0.93)
 })

@@ -17,6 +17,8 @@ export interface Sampled {
 /** Fewer are read whole. */
 const ENTRIES_MIN = 2000
 const CELLS_MAX = 4096
+/** Centres are stored as half floats, which have all their digits between these. */
+const HALVES = { least: 2 ** -14, most: 65_504 }
 const SAMPLED = 32
 const SAMPLE_BYTES = 256 << 20
 const ROUNDS = 8
@@ -30,10 +32,15 @@ const COMPARED = { count: 256, share: 0.98 }
 
 const cellsOf = (entries: number): number => Math.min(CELLS_MAX, Math.round(Math.sqrt(entries)))
 
-/** So many vectors are sampled; 0: the index is not divided. */
-export function sampleSize({ metric, element }: VectorIndexSpec, entries: number, dimensions: number): number {
+/** So many vectors are sampled; 0: the index is not divided. `greatest`: of all their elements. */
+export function sampleSize(
+  { metric, element }: VectorIndexSpec,
+  entries: number,
+  dimensions: number,
+  greatest: number,
+): number {
   const isDense = (element === 'f32' || element === 'f16') && CELL_METRICS[metric] !== undefined
-  if (!isDense || entries < ENTRIES_MIN) return 0
+  if (!isDense || entries < ENTRIES_MIN || greatest < HALVES.least || greatest > HALVES.most) return 0
   return Math.min(entries, cellsOf(entries) * SAMPLED, Math.floor(SAMPLE_BYTES / (4 * dimensions)))
 }
 
