@@ -37,6 +37,7 @@ interface NativePump {
   /** Not in an addon that was compiled before there was such a question: then nobody is seen to wait. */
   arrived?(): boolean
   readNow?(): boolean
+  hasStack?(): boolean
   linger?(): void
   sendSoon?(): void
   useSender?(onCrowded: () => void): void
@@ -328,6 +329,9 @@ export const pumpIsBuilt = (): boolean => loadPump() !== undefined
 
 /** Whether clients have sent something that waits for the thread, or anything else has come that the event loop would serve. */
 export const hasArrivals = (): boolean => loadPump()?.arrived === true
+
+/** Whether enough of the stack is left to answer anybody from the middle of another's work; undefined: nothing tells. */
+export const hasStack = (): boolean | undefined => loadPump()?.native.hasStack?.()
 
 /** Answers what clients have sent from the middle of another's work; who has to wait goes on when that is over. */
 export const serveArrivals = (): void => loadPump()?.serveNow()

@@ -52,9 +52,9 @@ import { watchLogFile } from './monitoring/log-file.ts'
 import { PASSING, writingTeller } from './monitoring/writing.ts'
 import { Bundle } from './pgwire/bundle.ts'
 import { readTls, type Topology } from './serve.ts'
-import { hasArrivals, senderIdleMs, serveArrivals, useSpareCore } from './socket-pump.ts'
+import { hasArrivals, hasStack, senderIdleMs, serveArrivals, useSpareCore } from './socket-pump.ts'
 import { freeCoresMeter } from './threads/cores.ts'
-import { hearThreadsNow } from './threads/reports.ts'
+import { hearThreadsNow, threadsHaveRest } from './threads/reports.ts'
 import { workerThreads } from './threads/workers.ts'
 
 export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
@@ -136,11 +136,13 @@ function databaseOpener(
       threads: config.threads === 1 ? undefined : workerThreads(config.threads - 1, { path, spillFolder }, openLine),
       log,
       arrivals: {
-        waiting: () => Bundle.hasRest() || hasArrivals(),
+        waiting: () => Bundle.hasRest() || threadsHaveRest() || hasArrivals(),
         serve() {
+          const isRoomy = hasStack()
+          if (isRoomy === false) return
           Bundle.serveRest()
           serveArrivals()
-          hearThreadsNow()
+          if (isRoomy === true) hearThreadsNow()
         },
       },
       vectorFolder: join(path, 'vector'),

@@ -455,12 +455,20 @@ napi_value Arrived(napi_env env, napi_callback_info info) {
   return result;
 }
 
-// readNow(): what sockets have is read in the middle of a turn, as the event loop would; whether there was anything. Nothing is
-// read where much of the stack is in use: whoever is answered there needs some.
+// Whoever is answered in the middle of a turn needs some stack.
+bool HasStack(const Pump* pump) { return pump->stack && pump->stack - reinterpret_cast<const char*>(&pump) < kStackMax; }
+
+// hasStack(): whether enough of it is left for that.
+napi_value StackIsLeft(napi_env env, napi_callback_info info) {
+  napi_value result;
+  napi_get_boolean(env, HasStack(PumpOf(env, info)), &result);
+  return result;
+}
+
+// readNow(): what sockets have is read in the middle of a turn, as the event loop would; whether there was anything.
 napi_value ReadNow(napi_env env, napi_callback_info info) {
   Pump* pump = PumpOf(env, info);
-  const ptrdiff_t used = pump->stack - reinterpret_cast<const char*>(&pump);
-  if (pump->stack && used < kStackMax) {
+  if (HasStack(pump)) {
     pump->readable.clear();
     for (Peer* peer : pump->peers) pump->readable.push_back({IsRead(peer) ? peer->fd : -1, POLLIN, 0});
     if (poll(pump->readable.data(), pump->readable.size(), 0) > 0) {
@@ -518,7 +526,7 @@ napi_value Open(napi_env env, napi_callback_info info) {
     napi_callback function;
   } functions[] = {{"attach", Attach}, {"detach", Detach},       {"read", Read},
                    {"send", Send},     {"sendBytes", SendBytes}, {"slab", Slab},
-                   {"arrived", Arrived}, {"readNow", ReadNow}, {"linger", MayLinger},
+                   {"arrived", Arrived}, {"readNow", ReadNow}, {"hasStack", StackIsLeft}, {"linger", MayLinger},
                    {"sendSoon", MaySendLater}, {"useSender", UseSender}, {"unsent", TakeUnsent},
                    {"senderIdleMs", SenderIdleMs}, {"avoidHugePages", NoHugePages}, {"incomingCore", IncomingCore}};
   for (const auto& f : functions) {

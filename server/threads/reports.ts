@@ -17,15 +17,32 @@ export function hearThreadsNow(): void {
   for (const reports of open) reports.hearNow()
 }
 
+/** Something has come that no socket or port shows any more. */
+export function threadsHaveRest(): boolean {
+  for (const reports of open) if (reports.hasRest) return true
+  return false
+}
+
+function interruptWith(work: () => void): void {
+  clearDeadline()
+  try {
+    work()
+  } catch (error) {
+    // It is not the interrupted statement's.
+    setImmediate(() => {
+      throw error
+    })
+  }
+}
+
 export class Reports {
   /** For the other thread. */
   readonly port: MessagePort
   readonly #own: MessagePort
   readonly #events: LinkEvents
-  /** Taken from the port, and left to the event loop. */
-  #held: Report | undefined
-  /** The statement that is interrupted may be one that a report has begun. */
-  #isHearing = false
+  /** Taken from the port, and not heard yet. Hearing one may begin a statement, in whose interludes the next are heard. */
+  readonly #waiting: Report[] = []
+  #isDue = false
 
   constructor(events: LinkEvents) {
     ;({ port1: this.#own, port2: this.port } = new MessageChannel())
@@ -36,59 +53,51 @@ export class Reports {
   listen(): void {
     open.add(this)
     this.#own.on('message', (report: Report) => {
-      this.#hearHeld()
-      this.#hear(report)
+      this.#waiting.push(report)
+      this.#hearAll()
     })
   }
 
+  get hasRest(): boolean {
+    return this.#waiting.length > 0 || this.#events.hasRest()
+  }
+
   hearNow(): void {
-    for (let count = 0; count < REPORTS_MAX && !this.#isHearing && this.#held === undefined; count++) {
-      const report = this.#next()
-      if (report === undefined) return
-      if (this.#events.mayInterrupt(report)) this.#interruptWith(report)
-      else {
-        this.#held = report
-        setImmediate(this.#hearHeld)
+    interruptWith(this.#events.serveRest)
+    for (let count = 0; count < REPORTS_MAX && (this.#waiting.length > 0 || this.#take()); count++) {
+      if (!this.#events.mayInterrupt(this.#waiting[0]!)) {
+        this.#hearSoon()
+        return
       }
+      interruptWith(() => this.#events.report(this.#waiting.shift()!))
     }
   }
 
   /** The thread has ended: its last words come first. */
   close(): void {
+    do this.#hearAll()
+    while (this.#take())
     open.delete(this)
-    this.#hearHeld()
-    for (let report = this.#next(); report !== undefined; report = this.#next()) this.#hear(report)
     this.#own.close()
   }
 
-  #next(): Report | undefined {
-    return receiveMessageOnPort(this.#own)?.message as Report | undefined
+  /** False: the port has none. */
+  #take(): boolean {
+    const received = receiveMessageOnPort(this.#own)
+    if (received !== undefined) this.#waiting.push(received.message as Report)
+    return received !== undefined
   }
 
-  #interruptWith(report: Report): void {
-    clearDeadline()
-    try {
-      this.#hear(report)
-    } catch (error) {
-      // It is not the interrupted statement's.
-      setImmediate(() => {
-        throw error
-      })
-    }
+  #hearSoon(): void {
+    if (this.#isDue) return
+    this.#isDue = true
+    setImmediate(() => {
+      this.#isDue = false
+      this.#hearAll()
+    })
   }
 
-  readonly #hearHeld = (): void => {
-    const held = this.#held
-    this.#held = undefined
-    if (held !== undefined) this.#hear(held)
-  }
-
-  #hear(report: Report): void {
-    this.#isHearing = true
-    try {
-      this.#events.report(report)
-    } finally {
-      this.#isHearing = false
-    }
+  #hearAll(): void {
+    while (this.#waiting.length > 0) this.#events.report(this.#waiting.shift()!)
   }
 }

@@ -39,6 +39,9 @@ export interface LinkEvents {
   readonly report: (report: Report) => void
   /** Whether it can be heard from the middle of a statement. */
   readonly mayInterrupt: (report: Report) => boolean
+  /** Requests that came together with the running one wait to be served, or their replies to be sent. */
+  readonly hasRest: () => boolean
+  readonly serveRest: () => void
   /** Once, whatever ended it. */
   readonly ended: (why: string) => void
 }
@@ -137,6 +140,8 @@ export class Thread {
   readonly #owners = new Map<number, Owner>()
   /** The loans that are not recalled. */
   readonly #kept = new Set<number>()
+  /** Those that have come, and are not begun. */
+  #requests: Request[] = []
   /** Those of this turn. */
   #replies: Reply[] = []
   readonly #options: ThreadOptions
@@ -257,6 +262,8 @@ export class Thread {
     const link: Link = this.#options.start({
       report: (report) => link === this.#link && this.#hear(report),
       mayInterrupt: (report) => this.#mayInterrupt(report),
+      hasRest: () => this.#requests.length + this.#replies.length > 0,
+      serveRest: () => this.#serveRest(),
       ended: (why) => link === this.#link && this.#ended(why),
     })
     return link
@@ -292,9 +299,8 @@ export class Thread {
         return
       }
       case 'requests':
-        for (const request of report.requests) this.#owners.get(request[0])!.serve(request)
-        // Those that wait for nothing need not wait for the rest of the turn.
-        this.#sendReplies()
+        this.#requests.push(...report.requests)
+        this.#serveRest()
         return
       case 'deserted':
         this.#owners.get(report.loan)!.wantedBack()
@@ -312,6 +318,13 @@ export class Thread {
       default:
         this.jobs.get(report.job)!.hear(report.piece, report)
     }
+  }
+
+  #serveRest(): void {
+    for (let request = this.#requests.shift(); request !== undefined; request = this.#requests.shift())
+      this.#owners.get(request[0])!.serve(request)
+    // Those that wait for nothing need not wait for the rest of the turn.
+    this.#sendReplies()
   }
 
   #end(job: Job, failure: string | undefined): void {
