@@ -141,7 +141,7 @@ export class Thread {
   /** The loans that are not recalled. */
   readonly #kept = new Set<number>()
   /** Those that have come, and are not begun. */
-  #requests: Request[] = []
+  readonly #requests: Request[] = []
   /** Those of this turn. */
   #replies: Reply[] = []
   readonly #options: ThreadOptions
