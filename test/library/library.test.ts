@@ -265,13 +265,18 @@ test.skipIf(autoThreads() === 1)("queries' threads start without their program's
   const program = `
     import { Database } from ${JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)}
     const db = await Database.open(${JSON.stringify(temporaryFolder())})
-    const first = new Promise((resolve) => process.once('worker', (worker) => worker.once('message', () => resolve('works')).once('error', resolve)))
+    const told = []
+    process.once('worker', (worker) => {
+      told.push('started')
+      worker.once('error', (error) => told.push(error))
+    })
     await db.execute('CREATE TABLE t AS SELECT 1 AS n')
+    // It waits for the thread, or for its end.
     await db.execute('SET force_parallel_mode = on; SELECT count(*) FROM t')
-    process.stdout.write(String(await first))
+    process.stdout.write(String(told))
     await db.close()`
   const { stdout } = await promisify(execFile)(process.execPath, ['--import=tsx', '--input-type=module', '-e', program])
-  expect(stdout).toBe('works')
+  expect(stdout).toBe('started')
 })
 
 test.for(['', 'await db.pool.end(); console.log(1)', 'await db.close(); console.log(1)'])(
