@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { readdirSync, readFileSync } from 'node:fs'
 import { setImmediate } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { pumpIsBuilt, useSpareCore } from '../../server/socket-pump.ts'
+import { hasStack, pumpIsBuilt, useSpareCore } from '../../server/socket-pump.ts'
 import { eventually, makeCertificate, type Served, serveFake } from './fixture.ts'
 import * as raw from './raw-client.ts'
 import { RawClient } from './raw-client.ts'
@@ -228,5 +228,22 @@ test('a client that is cut off is noticed in a turn that has no room left to rea
   lost.tcp.resetAndDestroy()
   await eventually(() => database.sessions === others.length)
   for (const client of others) client.close()
+  await listener.close(0)
+})
+
+test('the pump says that no stack is left for others long before it overflows', async () => {
+  const { port, listener } = await serveFake({ pump: true })
+  ;(await echoClient(port)).close()
+  const answers: unknown[] = []
+  function descend(): number {
+    answers.push(hasStack())
+    return descend() + 1
+  }
+  expect(descend).toThrow(RangeError)
+  const share = answers.indexOf(false) / answers.length
+  expect(answers[0]).toBe(true)
+  expect(share).toBeGreaterThan(0)
+  expect(answers.lastIndexOf(true)).toBe(answers.indexOf(false) - 1)
+  expect(share).toBeLessThan(2 / 3)
   await listener.close(0)
 })
