@@ -518,3 +518,74 @@ test("a counter's sequence does not take a table's name", async () => {
   expect(await answer('a_id_seq')).toBe('(1)')
   expect(await db.query('INSERT INTO a DEFAULT VALUES RETURNING id')).toEqual([{ id: 7 }])
 })
+
+test('columns that a foreign key joins get one type, whichever table comes first', async () => {
+  const { db, left, answer } = await loadText(`
+    CREATE TABLE posts (created_by bigint unsigned, kind enum('a','b'), level tinyint(1), flag tinyint(1), code_id bigint unsigned,
+      CONSTRAINT c FOREIGN KEY (created_by) REFERENCES profiles (owner) ON DELETE CASCADE,
+      CONSTRAINT k FOREIGN KEY (kind) REFERENCES kinds (kind), CONSTRAINT l FOREIGN KEY (level) REFERENCES levels (level),
+      CONSTRAINT f FOREIGN KEY (flag) REFERENCES flags (flag), CONSTRAINT d FOREIGN KEY (code_id) REFERENCES codes (code));
+    INSERT INTO posts VALUES (1,'b',1,1,18446744073709551615);
+    CREATE TABLE profiles (owner bigint unsigned PRIMARY KEY); INSERT INTO profiles VALUES (1);
+    CREATE TABLE users (id bigint unsigned AUTO_INCREMENT PRIMARY KEY, boss bigint unsigned,
+      CONSTRAINT b FOREIGN KEY (boss) REFERENCES users (id)); INSERT INTO users VALUES (1,1);
+    CREATE TABLE kinds (kind enum('a','b') PRIMARY KEY); INSERT INTO kinds VALUES ('b');
+    CREATE TABLE levels (level tinyint(1) PRIMARY KEY); INSERT INTO levels VALUES (1),(2);
+    CREATE TABLE flags (flag tinyint(1) PRIMARY KEY); INSERT INTO flags VALUES (0),(1);
+    CREATE TABLE codes (code bigint unsigned PRIMARY KEY); INSERT INTO codes VALUES (18446744073709551615);
+    ALTER TABLE profiles ADD CONSTRAINT o FOREIGN KEY (owner) REFERENCES users (id) ON DELETE CASCADE;`)
+  expect(left).toEqual([])
+  expect(await answer('posts')).toBe('(1,b,1,t,18446744073709551615)')
+  await expect(db.execute("UPDATE posts SET kind = 'a'")).rejects.toMatchObject({ code: '23503' })
+  await db.execute('DELETE FROM users')
+  expect(await answer('posts')).toBe('')
+})
+
+test('no type of MySQL 9 or MariaDB costs a table its rows', async () => {
+  const long = 'a'.repeat(70)
+  const { left, answer } = await loadText(String.raw`
+    CREATE TABLE shapes (p point NOT NULL /*!80003 SRID 4326 */, point geomcollection, SPATIAL KEY p (p));
+    INSERT INTO shapes VALUES (0x0000000001,NULL);
+    CREATE TABLE vectors (v vector(2), vector vector(1), VECTOR KEY v (v) M=8);
+    INSERT INTO vectors VALUES (0xCDCCCC3D000000C0,_binary '\0\0\0@');
+    CREATE TABLE empty (c char(0), v varchar(0) WITHOUT SYSTEM VERSIONING) ENGINE=InnoDB WITH SYSTEM VERSIONING;
+    INSERT INTO empty VALUES ('',NULL);
+    CREATE TABLE enums (a enum('${long}'), b enum('ok ?','no'), c enum('?','?'), d enum('why?'));
+    INSERT INTO enums VALUES ('${long}','ok 👍','👎','why?');`)
+  expect(left.map((reason) => reason.split(': ').slice(0, 2).join(': '))).toEqual([
+    'shapes: the type point of p',
+    'shapes: the type geomcollection of point',
+    'shapes: spatial key p',
+    'vectors: VECTOR KEY v (v) M=8',
+    'empty: its system versioning',
+    'enums: the enum a is text',
+    'enums: the enum b is text',
+    'enums: the enum c is text',
+  ])
+  expect(await answer('shapes')).toBe(String.raw`("\\x0000000001",)`)
+  expect(await answer('vectors')).toBe('("[0.1,-2]",[2])')
+  expect(await answer('empty')).toBe('("",)')
+  expect(await answer('(SELECT *, pg_typeof(d) FROM enums)')).toBe(`(${long},"ok 👍",👎,why?,enums_d)`)
+})
+
+test('a value that has no place here costs only its row, which is named', async () => {
+  const { loaded, left, answer } = await loadText(String.raw`
+    CREATE TABLE t (id int, s text, d date);
+    INSERT INTO t VALUES (1,'a\nb',NULL),(2,'a\0b',NULL),(3,'c',NULL),(4,'d','2020-02-31'),(5,'e','2020-02-29');
+    CREATE TABLE many (d date);
+    INSERT INTO many VALUES ('2020-01-01'),${Array(21).fill("('2020-02-31')")};`)
+  expect(left).toEqual([
+    expect.stringMatching(/^row 2 of this INSERT into t, which begins with "2": invalid byte sequence/),
+    expect.stringMatching(/^row 4 of this INSERT into t, which begins with "4": date\/time field value out of range/),
+    expect.stringMatching(/^rows of many: date/),
+  ])
+  expect(loaded.left.filter(({ isData }) => isData)).toHaveLength(3)
+  expect(loaded.rows).toBe(3)
+  expect(await answer('(SELECT id FROM t)')).toBe('(1)|(3)|(5)')
+})
+
+test("a backtick in a column's name", async () => {
+  const { db, left } = await loadText('CREATE TABLE t (`a``b` int, KEY k (`a``b`)); INSERT INTO t (`a``b`) VALUES (2);')
+  expect(left).toEqual([])
+  expect(await db.query('TABLE t')).toEqual([{ 'a`b': 2 }])
+})

@@ -13,8 +13,8 @@ export interface Written {
   readonly default: string | undefined
   readonly onUpdate: string | undefined
   readonly check: string | undefined
-  /** MariaDB's INET4 and INET6, which the parser is given as TEXT. */
-  readonly isAddress: boolean
+  /** An address, a shape or a vector, which the parser is given as TEXT. */
+  readonly rareType: string | undefined
   readonly isInvisible: boolean
   /** The strings in its first parentheses: the labels of an enum or a set. */
   readonly labels: readonly string[]
@@ -33,8 +33,11 @@ const DEFAULT = /(?<!\bSET)\sDEFAULT\b\s*((?:_\w+\s*|[bxn])?'_*'|"_*"|\w*\s*\(_*
 const ON_UPDATE = /\sON\s+UPDATE\s+(CURRENT_TIMESTAMP|NOW)(?:\s*\(_*\))?/di
 const CHECK = /(?:\bCONSTRAINT\s+(?:(`_*`|\w+)\s+)?)?\bCHECK\s*(\(_*\))(\s*NOT ENFORCED)?/di
 /** A column's name, as opposed to the first word of a key. */
-const COLUMN = /^\s*(?!(?:CONSTRAINT|PRIMARY|FOREIGN|UNIQUE|KEY|INDEX|FULLTEXT|SPATIAL)\s)\S+\s+/.source
-const ADDRESS = new RegExp(String.raw`(?<=${COLUMN})(INET[46])\b`, 'di')
+const COLUMN = /^\s*(?!(?:CONSTRAINT|PRIMARY|FOREIGN|UNIQUE|KEY|INDEX|FULLTEXT|SPATIAL|VECTOR\s+KEY)\s)\S+\s+/.source
+const SHAPE = /(?:MULTI)?(?:POINT|LINESTRING|POLYGON)|GEOMETRY|GEOM(?:ETRY)?COLLECTION/.source
+const RARE_TYPE = new RegExp(String.raw`(?<=${COLUMN})((?:INET[46]|${SHAPE})\b|VECTOR\b(?:\s*\(_*\))?)`, 'di')
+const VECTOR_KEY = /^\s*VECTOR\s+(?:KEY|INDEX)\b/i
+const VERSIONING = /\sWITH(?:OUT)?\s+SYSTEM\s+VERSIONING\b/di
 const INVISIBLE = new RegExp(String.raw`(?<=${COLUMN}\S.*\s)(?<!\bREFERENCES\s+)(INVISIBLE)(?!\S)`, 'dis')
 const KEY = /^\s*(?:CONSTRAINT\s+(?:\S+\s+)?)?(?:UNIQUE|KEY|INDEX)\b[^(]*\((_*)\)/di
 
@@ -50,6 +53,10 @@ export function definitionsOf(text: string): Definitions {
       left.push(`a key of expressions: ${rest.trim()}`)
       continue
     }
+    if (VECTOR_KEY.test(rest)) {
+      left.push(`${rest.trim()}: CREATE INDEX … USING hnsw makes one`)
+      continue
+    }
     const cut = (pattern: RegExp, instead = ' '): (string | undefined)[] => {
       const [whole, ...groups] = pattern.exec(masked(rest))?.indices ?? []
       const found = groups.map((range) => range && rest.slice(...range))
@@ -59,13 +66,14 @@ export function definitionsOf(text: string): Definitions {
     const [name, check, unenforced] = cut(CHECK)
     if (check !== undefined && unenforced === undefined) checks.push({ name, source: check })
     if (rest.trim() === '') continue
+    cut(VERSIONING)
     const list = rest.slice(masked(rest).indexOf('('), masked(rest).indexOf(')'))
     const labels = (list.match(IN_QUOTES) ?? []).map((label) => unescaped(label.slice(1, -1)))
     written.push({
       generated: cut(GENERATED)[0],
       default: cut(DEFAULT)[0],
       onUpdate: cut(ON_UPDATE)[0],
-      isAddress: cut(ADDRESS, 'TEXT').length > 0,
+      rareType: cut(RARE_TYPE, 'TEXT')[0],
       isInvisible: cut(INVISIBLE).length > 0,
       check,
       labels,
@@ -74,7 +82,13 @@ export function definitionsOf(text: string): Definitions {
   }
   const end = /\bPARTITION\s+BY\b/i.exec(masked(text))?.index
   if (end !== undefined) left.push('its partitions: all rows are in one table')
-  return { rest: text.slice(0, from) + kept.join(',') + text.slice(to, end), written, checks, left }
+  let options = text.slice(to, end)
+  const versioning = VERSIONING.exec(masked(text).slice(to, end))?.indices?.[0]
+  if (versioning !== undefined) {
+    left.push('its system versioning: changed rows are not kept')
+    options = options.slice(0, versioning[0]) + options.slice(versioning[1])
+  }
+  return { rest: text.slice(0, from) + kept.join(',') + options, written, checks, left }
 }
 
 /** Such a part has parentheses of its own: `KEY k (id, (lower(name)))`. */

@@ -5,17 +5,19 @@
 import { stat } from 'node:fs/promises'
 import type pg from 'pg'
 import { freeName } from '../../../sql/transfer/column-names.ts'
-import { copyIn } from '../copy-streams.ts'
 import { headOf } from '../file-bytes.ts'
-import { literal, quoted } from '../formats.ts'
+import { quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
 import type { Progress } from '../progress.ts'
+import { type Attempt, ColumnTypes, type Known, misspelledEnums } from './column-types.ts'
 import { type UsualStatement, usualStatementsOf } from './dialects.ts'
 import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
+import { originsIn } from './links.ts'
 import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
 import { Numbering } from './numbering.ts'
 import { RenamedColumns } from './renamed-columns.ts'
+import { copyRows, REFUSED_ROWS_MAX } from './rows.ts'
 import { DumpSettings } from './settings.ts'
 import { type DumpStatement, isUtf8, opened, uncommented, unquoted, utf8 } from './statements.ts'
 import { addedBy, type MysqlColumn, type MysqlTable, tableOf, typesOf } from './tables.ts'
@@ -47,14 +49,6 @@ const AS_UTF8 = 'dump with --default-character-set=utf8mb4'
 const IN_LATIN1 = `text is read as latin1, except in statements where all of it is valid UTF-8. A dump in latin1 has ? for the characters that latin1 lacks: to keep them, ${AS_UTF8}`
 const bare = (name: string): string => Buffer.from(name.replaceAll('`', ''), 'latin1').toString()
 
-interface Known {
-  readonly table: MysqlTable
-  readonly line: number
-}
-
-/** Runs a statement, and lists it as left out if it fails. */
-type Attempt = (line: number, what: string, text: string) => Promise<boolean>
-
 /** Something that is made from an expression or a query. */
 interface Computed {
   readonly line: number
@@ -77,12 +71,13 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   await client.query('SET LOCAL search_path = public')
   const { size } = await stat(path)
   progress.begin('reading the tables', size)
-  const { tables, added, counters, views, names, renamed } = await schemaOf(path, progress, left)
+  const { tables, added, counters, views, names, renamed, misspelled } = await schemaOf(path, progress, left)
   const relationNames = new Set([...tables.keys(), ...views.keys()])
-  const typeNames = new Set(relationNames)
+  const definitionsIn = (all: Iterable<Known>): MysqlTable[] => Array.from(all, ({ table }) => table)
+  const types = new ColumnTypes(originsIn(definitionsIn(tables.values()), definitionsIn(added)), relationNames, attempt)
   for (const { table, line, zoneSetting } of tables.values()) {
     await attempt(line, 'the time zone', zoneSetting)
-    const known = await withEnums({ table, line }, typeNames, attempt)
+    const known = await types.chosen({ table, line }, misspelled)
     const made = await create(known, counters, relationNames, attempt, compute)
     if (made === undefined) tables.delete(table.name)
     else tables.set(table.name, { table: made, line, zoneSetting })
@@ -99,6 +94,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const remarks = new Map<string, number>()
   progress.begin('rows', size)
   let rows = 0
+  const refusals = new Map<string, number>()
   const numbering = new Numbering(client, counters)
   const settings = new DumpSettings()
   for await (const statement of usualStatementsOf(path, (bytes) => progress.add(bytes))) {
@@ -109,26 +105,48 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
       continue
     }
     if (statement.mayBeLatin1 && !remarks.has(IN_LATIN1)) remarks.set(IN_LATIN1, statement.line)
+    const name = bare(found[1]!)
     await client.query('SAVEPOINT alopex_dump')
     try {
-      rows += await insert(client, statement, found, tables, renamed, settings, numbering, (remark) => {
+      const tell = (remark: string): void => {
         if (!remarks.has(remark)) remarks.set(remark, statement.line)
-      })
+      }
+      const room = REFUSED_ROWS_MAX - (refusals.get(name) ?? 0)
+      const { count, refused } = await insert(
+        client,
+        statement,
+        found,
+        tables,
+        renamed,
+        settings,
+        numbering,
+        tell,
+        room,
+      )
+      rows += count
+      refusals.set(name, REFUSED_ROWS_MAX - room + refused.length)
+      for (const { number, firstValue, message } of refused)
+        left.push({
+          line: statement.line,
+          reason: `row ${number} of this INSERT into ${name}, which begins with ${JSON.stringify(firstValue)}: ${message}`,
+          isData: true,
+        })
       await client.query('RELEASE alopex_dump')
     } catch (error) {
       await client.query('ROLLBACK TO alopex_dump')
+      refusals.set(name, REFUSED_ROWS_MAX)
       const { message } = error as Error
       const advice = /^invalid byte sequence.*: 0x(?!00)/.test(message) ? `; ${AS_UTF8}` : ''
       left.push({
         line: statement.line,
-        reason: `rows of ${bare(found[1]!)}: ${message}${advice}`,
+        reason: `rows of ${name}: ${message}${advice}`,
         isData: true,
       })
     }
   }
   for (const [reason, line] of remarks) left.push({ line, reason })
   progress.begin('keys and indexes')
-  for (const known of tables.values()) await settle(client, known, counters, attempt)
+  await types.makeBooleans(client, [...tables.values()], counters)
   for (const { table, line } of tables.values()) {
     const text = numbering.advancing(table)
     if (text !== undefined) await attempt(line, `${table.name}: AUTO_INCREMENT`, text)
@@ -213,20 +231,6 @@ async function firstAccepted(
   return undefined
 }
 
-/** Makes their types. Tables have types too, so `order.status` needs another name beside a table `order_status`. */
-async function withEnums({ table, line }: Known, taken: Set<string>, attempt: Attempt): Promise<Known> {
-  const columns = [...table.columns]
-  for (const [i, column] of columns.entries()) {
-    if (column.kind !== 'enum') continue
-    const name = freeName(`${table.name}_${column.name}`, taken)
-    taken.add(name)
-    const labels = column.labels!.map((label) => literal(utf8(label)))
-    await attempt(line, 'a type', `CREATE TYPE ${quoted(name)} AS ENUM (${labels.join(', ')})`)
-    columns[i] = { ...column, type: quoted(name) }
-  }
-  return { table: { ...table, columns }, line }
-}
-
 /** Returns the table as it was made. An expression that the server refuses does not cost the table its rows. */
 async function create(
   { table, line }: Known,
@@ -283,6 +287,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
   const counters = new Set<string>()
   const views = new Map<string, DumpStatement>()
   const renamed = new RenamedColumns()
+  const misspelled = new Set<MysqlColumn>()
   const names = new DumpNames(await databaseOf(path))
   // mysqldump locks each table around its rows.
   let lockLine: number | undefined
@@ -293,8 +298,10 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       tables.delete(name)
       views.delete(name)
     }
-    const head = INSERT.exec(text)?.[0]
+    const [head, into] = INSERT.exec(text) ?? []
     if (head !== undefined) {
+      const table = tables.get(bare(into!))?.table
+      for (const column of table === undefined ? [] : misspelledEnums(table, text)) misspelled.add(column)
       if (text === head || text.endsWith(',')) unfinishedLine ??= line
       continue
     }
@@ -336,7 +343,7 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
     for (const column of table.columns) if (column.isCounter) counters.add(`${table.name}.${column.name}`)
   for (const [old, { name, line }] of renamed.names)
     left.push({ line, reason: `the name ${old} is a system column's: such columns are called ${name}` })
-  return { tables, added, counters, views, names, renamed }
+  return { tables, added, counters, views, names, renamed, misspelled }
 }
 
 async function insert(
@@ -348,7 +355,8 @@ async function insert(
   settings: DumpSettings,
   numbering: Numbering,
   tell: (remark: string) => void,
-): Promise<number> {
+  refusedMax: number,
+): ReturnType<typeof copyRows> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table')
   const columns =
@@ -359,17 +367,11 @@ async function insert(
   if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, settings.zoneSetting)
   const isLatin1 = mayBeLatin1 && !isUtf8(text) && !areUtf8(rowsOf(text, head.length, columns, () => {}))
   const given = isLatin1 ? columns.map((column) => ({ ...column, isLatin1 })) : columns
-  function* pieces(): Generator<Buffer> {
-    let piece = ''
-    for (const row of rowsOf(text, head.length, given, (remark) => tell(`${table!.name}: ${remark}`))) {
-      piece += row
-      if (piece.length < 1 << 16) continue
-      yield Buffer.from(piece, 'latin1')
-      piece = ''
-    }
-    yield Buffer.from(piece, 'latin1')
-  }
-  return await copyIn(client, `COPY ${quoted(table.name)} (${into.join(', ')}) FROM STDIN`, pieces())
+  const rows = [...rowsOf(text, head.length, given, (remark) => tell(`${table.name}: ${remark}`))]
+  // Rows that get their numbers here would get others, and text in another encoding is the whole dump's fault.
+  const maySkip = rows.length > 1 && !numbering.numbers(table, columns) && (isUtf8(text) || areUtf8(rows))
+  const command = `COPY ${quoted(table.name)} (${into.join(', ')}) FROM STDIN`
+  return await copyRows(client, command, rows, maySkip ? refusedMax : 0)
 }
 
 /** Bytes are in hex there, so only text counts. */
@@ -384,37 +386,6 @@ function columnCalled({ columns }: MysqlTable, written: string, renamed: Renamed
   const found = columns.find((column) => column.name.toLowerCase() === name.toLowerCase())
   if (found === undefined) throw new Error(`there is no column ${name}`)
   return found
-}
-
-/** Numbers that only say yes and no become boolean; counters go on where they were. */
-async function settle(
-  client: pg.ClientBase,
-  { table, line }: Known,
-  counters: ReadonlySet<string>,
-  attempt: Attempt,
-): Promise<void> {
-  const own = quoted(table.name)
-  for (const column of table.columns) {
-    const name = quoted(column.name)
-    if (counters.has(`${table.name}.${column.name}`))
-      await client.query(
-        `SELECT setval(pg_get_serial_sequence(${literal(own)}, ${literal(column.name)}), max(${name})) FROM ${own} HAVING max(${name}) > 0`,
-      )
-    else if (
-      column.kind === 'boolean' &&
-      column.isLeftOut !== true &&
-      /^[01]$/.test(column.default ?? column.computedDefault ?? '0')
-    ) {
-      const { rows } = await client.query(`SELECT 1 FROM ${own} WHERE ${name} NOT IN (0, 1) LIMIT 1`)
-      if (rows.length > 0) continue
-      const standard = column.default === undefined ? '' : `, ALTER ${name} SET DEFAULT ${column.default === '1'}`
-      await attempt(
-        line,
-        `${table.name}: ${column.name} stays smallint`,
-        `ALTER TABLE ${own} ALTER ${name} DROP DEFAULT, ALTER ${name} TYPE boolean USING ${name} <> 0${standard}`,
-      )
-    }
-  }
 }
 
 const HEAD_BYTES = 1 << 16

@@ -32,10 +32,15 @@ export class Numbering {
     this.#advanced.delete(name)
   }
 
+  /** Whether rows that have only these columns get their numbers here. */
+  numbers(table: MysqlTable, columns: readonly MysqlColumn[]): boolean {
+    const counter = this.#counterOf(table)
+    return counter !== undefined && !columns.includes(counter)
+  }
+
   /** `columns`: those that the rows have. */
   async beforeRows(table: MysqlTable, columns: readonly MysqlColumn[]): Promise<void> {
-    const counter = this.#counterOf(table)
-    if (counter === undefined || columns.includes(counter)) this.#advanced.delete(table.name)
+    if (!this.numbers(table, columns)) this.#advanced.delete(table.name)
     else if (!this.#advanced.has(table.name)) {
       await this.#client.query(this.advancing(table)!)
       this.#advanced.add(table.name)

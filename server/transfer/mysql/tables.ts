@@ -73,6 +73,8 @@ export interface Later {
   readonly text: string
   /** Of a foreign key that names the database it refers to. */
   readonly target?: { readonly database: string; readonly table: string }
+  /** Of a foreign key: each of its columns, and what that refers to. */
+  readonly joins?: readonly { readonly own: string; readonly table: string; readonly theirs: string }[]
 }
 export interface MysqlTable {
   readonly name: string
@@ -86,7 +88,8 @@ export interface MysqlTable {
 }
 
 const { Parser } = parser
-const nameIn = (text: string): string => quoted(utf8(text))
+const nameOf = (text: string): string => utf8(text.replaceAll('``', '`'))
+const nameIn = (text: string): string => quoted(nameOf(text))
 const textIn = (text: string): string => utf8(text.replaceAll("''", "'").replaceAll(/\\(.)/g, '$1'))
 
 /** Of `CREATE TABLE`. Throws the parser's own error for what it does not know. */
@@ -162,11 +165,13 @@ function built(
   }
 }
 
+const isShape = ({ rareType }: Written): boolean => rareType !== undefined && !/^(?:inet|vector)/i.test(rareType)
+
 /** MariaDB's JSON is text with this check. */
 const isJson = ({ check }: Written): boolean => /^\(json_valid\([^()]*\)\)$/i.test(check ?? '')
 
 function columnOf(table: string, definition: ColumnTree, written: Written, left: string[]): MysqlColumn {
-  const name = utf8(definition.column.column)
+  const name = nameOf(definition.column.column)
   const isCounter = definition.auto_increment !== undefined
   const column = { name, ...typeOf(table, name, definition, written) }
   const { suffix, scale } = definition.definition
@@ -174,6 +179,8 @@ function columnOf(table: string, definition: ColumnTree, written: Written, left:
   if (suffix?.some((word) => /zerofill/i.test(word))) left.push(`ZEROFILL of ${name}`)
   if (typedAs(column.type).kind === 'float' && typeof scale === 'number')
     left.push(`the rounding of ${name} to ${scale} decimals`)
+  if (isShape(written))
+    left.push(`the type ${written.rareType} of ${name}: it is bytea, four bytes of SRID and then WKB`)
   if (definition.reference_definition) left.push(`REFERENCES of ${name}`)
   if (definition.check || (isJson(written) && column.type !== 'jsonb')) left.push(`a check of ${name}`)
   const { generated, isInvisible } = written
@@ -219,7 +226,13 @@ function typeOf(
   const isUnsigned = (suffix ?? []).some((word) => /unsigned|zerofill/i.test(word))
   const plain = (type: string) => ({ type, kind: 'plain' as const })
   const number = (type: string) => ({ type, kind: 'number' as const })
-  if (written.isAddress) return plain('inet')
+  const { rareType } = written
+  if (rareType !== undefined) {
+    if (/^inet/i.test(rareType)) return plain('inet')
+    return isShape(written)
+      ? { type: 'bytea', kind: 'bytes' }
+      : { type: `vector${/\(\d+\)/.exec(rareType) ?? ''}`, kind: 'vector' }
+  }
   switch (dataType.toUpperCase()) {
     case 'TINYINT':
       return length === 1 ? { type: 'smallint', kind: 'boolean' } : number('smallint')
@@ -256,7 +269,7 @@ function typeOf(
       return { type: `timestamptz(${length ?? 0})`, kind: 'instant' }
     case 'CHAR':
     case 'VARCHAR':
-      return plain(`varchar(${length ?? 1})`)
+      return plain(`varchar(${length || 1})`)
     case 'JSON':
       return plain('jsonb')
     case 'UUID':
@@ -293,9 +306,12 @@ function addKey(name: string, definition: KeyTree, after: Later[], links: Later[
     const rules = (actions ?? []).map((action) => `${action.type} ${action.value.value}`).join(' ')
     links.push({
       ...(to[0].db && { target: { database: utf8(to[0].db), table: utf8(to[0].table) } }),
+      joins: theirs
+        .slice(0, parts.length)
+        .map(({ column }, i) => ({ own: nameOf(parts[i]!.column), table: utf8(to[0].table), theirs: nameOf(column) })),
       what: `the foreign key ${utf8(definition.constraint ?? '')}`,
       text: `ALTER TABLE ${table} ADD ${definition.constraint ? `CONSTRAINT ${nameIn(definition.constraint)} ` : ''}FOREIGN KEY (${list})
-        REFERENCES ${nameIn(to[0].table)} (${theirs.map((each) => nameIn(each.column)).join(', ')}) ${rules}`,
+        REFERENCES ${quoted(utf8(to[0].table))} (${theirs.map((each) => nameIn(each.column)).join(', ')}) ${rules}`,
     })
   } else if (kind.startsWith('unique'))
     after.push({ what: `the key ${index ?? list}`, text: `CREATE UNIQUE INDEX ${own} ON ${table} (${list})` })

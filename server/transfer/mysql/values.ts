@@ -14,6 +14,7 @@ export type ValueKind =
   | 'set'
   | 'bytes'
   | 'bits'
+  | 'vector'
   | 'boolean'
   | 'date'
   | 'instant'
@@ -33,6 +34,7 @@ export interface ValueColumn {
 
 const UNESCAPED: Readonly<Record<string, string>> = { 0: '\0', n: '\n', r: '\r', t: '\t', b: '\b', Z: '\x1a' }
 const COPIED: Readonly<Record<string, string>> = { '\\': '\\\\', '\n': '\\n', '\r': '\\r', '\t': '\\t' }
+const BINARY: ReadonlySet<ValueKind> = new Set(['bytes', 'bits', 'vector'])
 const NULL = '\\N'
 /** Tabs and line ends come before it. */
 const BLANK = 0x20
@@ -89,7 +91,7 @@ export function literalAt(
   else {
     end = endOfQuoted(text, end - 1)
     given = unescaped(text.slice(LITERAL.lastIndex, end - 1))
-    if (column.isLatin1 === true && column.kind !== 'bytes' && column.kind !== 'bits') given = fromLatin1(given)
+    if (column.isLatin1 === true && !BINARY.has(column.kind)) given = fromLatin1(given)
   }
   return { value: inputOf(given, column, tell), end }
 }
@@ -131,6 +133,11 @@ function inputOf(text: string, { name, kind, length = 0, labels }: ValueColumn, 
         .toString(2)
         .padStart(length, '0')
         .slice(-length) // Some tools write a bit as '0' or '1'.
+    case 'vector': {
+      const bytes = Buffer.from(text, 'latin1')
+      if (bytes.length % 4 !== 0) throw new ConfigError(`a value of ${name} is no vector: it has ${bytes.length} bytes`)
+      return `[${Array.from({ length: bytes.length / 4 }, (_, i) => bytes.readFloatLE(4 * i))}]`
+    }
     case 'date':
     case 'instant':
       // The year comes first, even when it has two digits.
