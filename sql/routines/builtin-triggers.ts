@@ -1,10 +1,12 @@
 /**
  * Trigger functions that PostgreSQL brings along: tsvector_update_trigger (manual, 12.4.3) and suppress_redundant_updates_trigger
- * (9.28), and the extension moddatetime. Written in C there, they say with XX000 what they were wrongly used for.
+ * (9.28), and the extensions moddatetime and lo. Written in C there, they say with XX000 what they were wrongly used for.
  */
 import { oid } from '../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow } from '../catalog/catalog.ts'
+import type { Pause } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
+import { unlinkObject } from '../session/functions/large-object-functions.ts'
 import { sqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { imageOf } from '../types/record/record.ts'
@@ -15,13 +17,20 @@ import type { Row, Value } from '../types/value.ts'
 const TSVECTOR = oid(3614)
 const REGCONFIG = oid(3734)
 
-type BuiltinTrigger = (session: Backend, event: TriggerEvent) => Row | undefined
+type BuiltinTrigger = (session: Backend, event: TriggerEvent) => Generator<Pause, Row | undefined, undefined>
+
+const atOnce = (body: (session: Backend, event: TriggerEvent) => Row | undefined): BuiltinTrigger =>
+  // biome-ignore lint/correctness/useYield: it never waits
+  function* (session, event) {
+    return body(session, event)
+  }
 
 export const BUILTIN_TRIGGERS: Readonly<Record<string, BuiltinTrigger>> = {
-  suppress_redundant_updates_trigger: suppressRedundant,
-  moddatetime: stampTime,
-  tsvector_update_trigger: (session, event) => updateVector(session, event, false),
-  tsvector_update_trigger_column: (session, event) => updateVector(session, event, true),
+  suppress_redundant_updates_trigger: atOnce(suppressRedundant),
+  moddatetime: atOnce(stampTime),
+  lo_manage: manageObject,
+  tsvector_update_trigger: atOnce((session, event) => updateVector(session, event, false)),
+  tsvector_update_trigger_column: atOnce((session, event) => updateVector(session, event, true)),
 }
 
 /** Fired in the way that the function is made for. */
@@ -114,4 +123,23 @@ function stampTime(session: Backend, event: TriggerEvent): Row {
   if (type !== OID.timestamp && type !== OID.timestamptz)
     throw sqlError('09000', `attribute "${args[0]}" of "${table}" must be type TIMESTAMP or TIMESTAMPTZ`)
   return event.new!.with(at, session.context.type(type).input('now', -1, session.context))
+}
+
+/** Its argument names a column of large objects: one that the row gives up is removed. */
+function* manageObject(session: Backend, event: TriggerEvent): ReturnType<BuiltinTrigger> {
+  const { trigger, level, operation, args } = event.on
+  const refuse = (message: string) => sqlError('XX000', `${trigger}: ${message}`)
+  if (level !== 'row') throw refuse('must be fired for row')
+  if (args.length === 0) throw refuse('no column name provided in the trigger definition')
+  const columns = liveColumns(session, event)
+  const at = columns.findIndex((column) => column.name === args[0])
+  if (at < 0) throw refuse(`column "${args[0]}" does not exist`)
+  const { type, number } = columns[at]!
+  const textIn = (row: Row | undefined): string | undefined =>
+    row === undefined || row[at] === null ? undefined : session.context.type(type).output(row[at]!, session.context)
+  const before = textIn(event.old)
+  const mayChange = operation === 'delete' || event.assigned?.has(number) !== false
+  if (before !== undefined && mayChange && before !== textIn(event.new))
+    yield* unlinkObject(session, Number.parseInt(before, 10) >>> 0)
+  return event.new ?? event.old
 }

@@ -105,7 +105,7 @@ export function* callTrigger(
   const row = session.catalog.function(fn)
   if (row === undefined) throw sqlError('XX000', `cache lookup failed for function ${fn}`)
   const builtin = row.body === undefined ? BUILTIN_TRIGGERS[row.name] : undefined
-  if (builtin !== undefined) return builtin(session, event)
+  if (builtin !== undefined) return yield* builtin(session, event)
   if (row.language !== LANGUAGE.plpgsql) throw notSupported(`the trigger function ${row.name}`)
   const steps = inStretches(session, row, new PlpgsqlTrigger(session, row, event))
   const { context } = session

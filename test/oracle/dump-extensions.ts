@@ -28,8 +28,9 @@ const FIRST_OIDS: Readonly<Record<string, number>> = {
   earthdistance: 15300,
   moddatetime: 15330,
   bloom: 15340,
+  lo: 15350,
 }
-const END = 15350
+const END = 15360
 
 /** Objects with names: one number each. Operators and functions of families are counted for themselves, from the same number. */
 const OBJECTS = [

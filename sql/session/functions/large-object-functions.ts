@@ -19,9 +19,10 @@ import {
 import { CLASS } from '../../catalog/classes.ts'
 import { aclAllows, defaultAcl } from '../../catalog/privileges/acl.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
+import { Pause } from '../../executor/operator.ts'
 import { sqlError } from '../../types/error.ts'
 import { fileErrorWords } from '../../types/file-error.ts'
-import type { FunctionTable } from '../../types/function.ts'
+import { type FunctionTable, scalar } from '../../types/function.ts'
 import type { Int64 } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { Marked } from '../transaction.ts'
@@ -258,12 +259,16 @@ function cut(session: Backend, number: number, length: Int64): number {
   return 0
 }
 
-function unlink(session: Backend, object: number): number {
-  beginWriting(session, 'lo_unlink()')
+function requireOwnObject(session: Backend, object: number): void {
   const { owner } = requireObject(session, object)
   const isOwn = session.isSuperuser || memberships(session.catalog, session.userOid, true).has(owner)
   if (!isOwn && session.settings.get('lo_compat_privileges') !== 'on')
     throw sqlError('42501', `must be owner of large object ${object}`)
+}
+
+function unlink(session: Backend, object: number): number {
+  beginWriting(session, 'lo_unlink()')
+  requireOwnObject(session, object)
   lockObject(session, object)
   removeObject(session.transaction.ensure(), session.databaseOid, object)
   openedBy(session).closeAll(object)
@@ -278,6 +283,14 @@ function unlink(session: Backend, object: number): number {
     })
   }
   return 1
+}
+
+/** For a trigger, which waits in place. */
+export function* unlinkObject(session: Backend, object: number): Generator<Pause, void, undefined> {
+  requireOwnObject(session, object)
+  const wait = session.transaction.ensure().lock(objectKey(session.databaseOid, object), 'update', 'wait')
+  if (wait instanceof Promise) yield new Pause(wait)
+  unlink(session, object)
 }
 
 function get(session: Backend, object: number, offset: Int64, length: number | undefined): Uint8Array {
@@ -320,6 +333,8 @@ function toFile(session: Backend, object: number, path: string): number {
 }
 
 export const LARGE_OBJECT_FUNCTIONS: FunctionTable = {
+  // Of the extension lo.
+  'lo_oid(lo)': scalar((object: number) => object),
   be_lo_creat: ofSession((session, _mode: number) => create(session, 0)),
   be_lo_create: ofSession(create),
   be_lo_open: ofSession(open),
