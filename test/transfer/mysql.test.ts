@@ -589,3 +589,20 @@ test("a backtick in a column's name", async () => {
   expect(left).toEqual([])
   expect(await db.query('TABLE t')).toEqual([{ 'a`b': 2 }])
 })
+
+test("a generated column is listed where a rule of MySQL's types did not come over", async () => {
+  const { left, answer } = await loadText(`
+    CREATE TABLE t (n int(5) zerofill, ts datetime(3), a text, b text CHARACTER SET utf8mb4,
+      invoice varchar(20) AS (concat('I', n)) STORED, twice int AS (n * 2) STORED, rights set('r','w') AS (n) STORED,
+      yr year AS (n) STORED, day date AS (ts) STORED, bytes int AS (length(a)) STORED, wide int AS (length(b)) STORED,
+      trimmed char(9) AS (concat(a, ' ')) STORED) DEFAULT CHARSET=latin1;
+    INSERT INTO t (n, a, b) VALUES (3, 'x', 'é');`)
+  expect(left.flatMap((reason) => /column (\w+) may get other values/.exec(reason)?.[1] ?? [])).toEqual([
+    'invoice',
+    'rights',
+    'yr',
+    'day',
+    'bytes',
+  ])
+  expect(await answer('(SELECT twice, wide, trimmed FROM t)')).toBe('(6,2,x)')
+})

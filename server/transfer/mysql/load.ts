@@ -12,6 +12,7 @@ import type { Progress } from '../progress.ts'
 import { type Attempt, ColumnTypes, type Known, misspelledEnums } from './column-types.ts'
 import { type UsualStatement, usualStatementsOf } from './dialects.ts'
 import { checkOf, expressionOf, queryOf, type Reading } from './expressions.ts'
+import { generationOf } from './generated.ts'
 import { originsIn } from './links.ts'
 import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
@@ -253,7 +254,7 @@ async function create(
     const made = await compute({
       line,
       what: `${table.name}: the generated column ${name}`,
-      readings: () => expressionOf(generated, typesOf(columns), type),
+      readings: () => generationOf(generated, column, columns),
       statement: (sql) => creating(definitions.with(i, defined(sql))),
       otherwise: "is an ordinary column, with the dump's values or else NULL",
     })
@@ -358,7 +359,7 @@ async function insert(
   refusedMax: number,
 ): ReturnType<typeof copyRows> {
   const table = tables.get(bare(name!))?.table
-  if (table === undefined) throw new Error('there is no such table')
+  if (table === undefined) throw new Error('there is no such table: the same dump has to make it')
   const columns =
     list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ??
     table.columns.filter(({ isInvisible }) => !isInvisible)

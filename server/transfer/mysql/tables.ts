@@ -66,6 +66,8 @@ export interface MysqlColumn extends ValueColumn {
   /** Any other default. This and `generated` are as MySQL writes them. */
   readonly computedDefault?: string
   readonly generated: string | undefined
+  /** What its type does in MySQL and not here. */
+  readonly lost: readonly ('zerofill' | 'trimming' | 'character set')[]
 }
 /** Made after the rows are there; `what` names it where it cannot be. */
 export interface Later {
@@ -127,13 +129,14 @@ function built(
   const name = utf8(rawName)
   const table = quoted(name)
   const [after, links, left]: [Later[], Later[], string[]] = [[], [], unparsed.map((each) => utf8(each))]
+  const characterSet = options.find(({ keyword }) => /charset|character set/i.test(keyword))?.value
   const columns: MysqlColumn[] = []
   for (const [i, definition] of definitions.entries()) {
     if (definition.resource !== 'column') {
       addKey(name, definition, after, links, left)
       continue
     }
-    const column = columnOf(name, definition, written[i]!, left)
+    const column = columnOf(name, definition, written[i]!, characterSet, left)
     columns.push(column)
     const key = definition.primary_key ? 'primary key' : definition.unique
     if (key)
@@ -170,13 +173,24 @@ const isShape = ({ rareType }: Written): boolean => rareType !== undefined && !/
 /** MariaDB's JSON is text with this check. */
 const isJson = ({ check }: Written): boolean => /^\(json_valid\([^()]*\)\)$/i.test(check ?? '')
 
-function columnOf(table: string, definition: ColumnTree, written: Written, left: string[]): MysqlColumn {
+function columnOf(
+  table: string,
+  definition: ColumnTree,
+  written: Written,
+  characterSet: unknown,
+  left: string[],
+): MysqlColumn {
   const name = nameOf(definition.column.column)
   const isCounter = definition.auto_increment !== undefined
   const column = { name, ...typeOf(table, name, definition, written) }
   const { suffix, scale } = definition.definition
   if (written.onUpdate !== undefined) left.push(`ON UPDATE CURRENT_TIMESTAMP of ${name}: a trigger can do it`)
-  if (suffix?.some((word) => /zerofill/i.test(word))) left.push(`ZEROFILL of ${name}`)
+  const lost: MysqlColumn['lost'][number][] = []
+  if (suffix?.some((word) => /zerofill/i.test(word))) lost.push('zerofill')
+  if (/^char$/i.test(definition.definition.dataType)) lost.push('trimming')
+  if (!/utf8|ascii/i.test(JSON.stringify(definition.character_set ?? characterSet ?? 'utf8')))
+    lost.push('character set')
+  if (lost.includes('zerofill')) left.push(`ZEROFILL of ${name}`)
   if (typedAs(column.type).kind === 'float' && typeof scale === 'number')
     left.push(`the rounding of ${name} to ${scale} decimals`)
   if (isShape(written))
@@ -193,6 +207,7 @@ function columnOf(table: string, definition: ColumnTree, written: Written, left:
     isCounter,
     isInvisible,
     generated,
+    lost,
     ...defaultOf(written.default ?? 'NULL', column, left),
   }
 }
