@@ -213,7 +213,8 @@ export function bindProcedureCall(
   const args = all.filter((_, i) => !isOut[i])
   const kept = names.filter((_, i) => !isOut[i])
   const types = args.map((arg) => arg.type)
-  const match = bestFunction(b, rows, types, kept, isVariadic)
+  const match =
+    whole.kind === 'found' && whole.row.kind !== 'p' ? whole : bestFunction(b, rows, types, kept, isVariadic)
   if (match.kind !== 'found') {
     const missing = functionMissing(b, schema, name, types, kept, match.kind, node.location)
     throw errorAt(b, missing.code, missing.message.replace(/^function/, 'procedure'), node.location, {
@@ -224,7 +225,7 @@ export function bindProcedureCall(
   }
   const { row } = match
   if (row.kind !== 'p') {
-    const signature = `${row.name}(${row.argTypes.map((type) => typeName(b, type)).join(', ')})`
+    const signature = `${row.name}(${all.map(({ type }) => typeName(b, type)).join(', ')})`
     throw errorAt(b, '42809', `${signature} is not a procedure`, node.location, {
       hint: 'To call a function, use SELECT.',
     })

@@ -98,8 +98,10 @@ export function indexColumnNames(names: readonly (string | undefined)[]): string
 
 /** `_t`, `__t` …: the name of the array type of a type. */
 export function arrayTypeName(catalog: Catalog, namespace: Oid, name: string): string {
-  for (let pass = 0; ; pass++) {
-    const made = pass === 0 ? cutBytes(`_${name}`, NAME_BYTES_MAX) : objectName('', name, String(pass))
+  for (let pass = 1; ; pass++) {
+    // PostgreSQL 15 gives up when the name is all underscores.
+    const made =
+      pass <= NAME_BYTES_MAX ? cutBytes('_'.repeat(pass) + name, NAME_BYTES_MAX) : objectName('', name, String(pass))
     if (catalog.typeByName(namespace, made) === undefined) return made
   }
 }

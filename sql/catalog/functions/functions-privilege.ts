@@ -50,11 +50,13 @@ interface Asked {
 }
 
 /** 'SELECT, UPDATE WITH GRANT OPTION' to letters. Throws 22023. */
-function privilegesOf(text: string, letters: string): Asked[] {
-  return text.split(',').map((part) => {
+function privilegesOf(text: string, letters: string, knowsRule = false): Asked[] {
+  return text.split(',').flatMap((part) => {
     const name = part.trim().toUpperCase()
     const grantOption = name.endsWith(' WITH GRANT OPTION')
     const plain = grantOption ? name.slice(0, -' WITH GRANT OPTION'.length).trim() : name
+    // Nobody has had it since PostgreSQL 8.2, but JDBC still asks for it.
+    if (knowsRule && plain === 'RULE') return []
     const wanted = plain === 'TEMP' ? 'TEMPORARY' : plain
     const letter = [...letters].find((each) => PRIVILEGE_NAMES[each] === wanted)
     if (letter === undefined) throw sqlError('22023', `unrecognized privilege type: "${part.trim()}"`)
@@ -108,7 +110,7 @@ function mayUse(c: CatalogCallContext, role: Oid, object: Securable, asked: read
 }
 
 function hasPrivilege(c: CatalogCallContext, kind: PrivilegeKind, role: Oid, object: Oid, privilege: string): Value {
-  const asked = privilegesOf(privilege, kind.letters)
+  const asked = privilegesOf(privilege, kind.letters, kind.object === 'relation')
   const target = securable(c.catalog, kind.object, object)
   if (target === undefined) return null
   if (kind.object === 'sequence' && c.catalog.relation(object)?.kind !== 'S') {
@@ -324,7 +326,7 @@ export const PRIVILEGE_FUNCTIONS: FunctionTable = {
     return ArrayValue.of(defaultAcl(object, oid(owner)).map((item) => aclItemText(c.catalog, item)))
   }),
   makeaclitem: fromCatalog((c, grantee: number, grantor: number, privilege: string, grantable: boolean) => {
-    const letters = privilegesOf(privilege, ACL_LETTERS)
+    const letters = privilegesOf(privilege, ACL_LETTERS, true)
       .map(({ letter }) => letter)
       .join('')
     return aclItemText(

@@ -60,6 +60,7 @@ function lettersOf(node: GrantStmt, { kind, word }: (typeof KINDS)[string]): str
       if ('AccessPriv' in each && (each.AccessPriv.cols?.length ?? 0) > 0)
         throw sqlError('0LP01', 'default privileges cannot be set for columns')
       if (name === undefined || name === '') return all
+      if (name === 'rule') return ''
       const letter = Object.entries(PRIVILEGE_NAMES).find(([, full]) => full === name.toUpperCase())?.[0]
       if (letter === undefined) throw sqlError('42601', `unrecognized privilege type "${name}"`)
       if (!all.includes(letter))

@@ -105,6 +105,8 @@ function fromColumns(
 }
 
 function letterOf(name: string, kind: AclObject): string {
+  // Scripts from before PostgreSQL 8.2 have it.
+  if (name === 'rule') return ''
   const letter = LETTERS[name.toLowerCase()]
   if (letter === undefined) throw sqlError('42601', `unrecognized privilege type "${name}"`)
   const allowed = ACL_RIGHTS[kind].all

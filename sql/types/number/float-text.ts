@@ -193,7 +193,10 @@ function shortestFloat4(size: number): Decimal {
   for (let p = size >= FLOAT4_NORMAL_MIN ? 6 : 1; p < 9; p++) {
     const text = toExponential(size, p - 1)
     const read = Number(text)
-    if (read > low && read < high) return fromExponential(text)
+    // Digits just inside a border may be read as the border itself.
+    const isAboveLow = read > low || (read === low && compareDecimalToDouble(text, low) > 0)
+    if (isAboveLow && (read < high || (read === high && compareDecimalToDouble(text, high) < 0)))
+      return fromExponential(text)
     // At a power of two the lower border is nearer than the upper: the next decimal above may be inside.
     const e = text.indexOf('e')
     const next = Number(`${BigInt(text.slice(0, e).replace('.', '')) + 1n}e${Number(text.slice(e + 1)) - p + 1}`)
