@@ -336,6 +336,10 @@ export class EntryStore implements LogStore {
     return engine.write(batch, 'synced')
   }
 
+  get bytes(): number {
+    return this.#bytes
+  }
+
   /** Bytes of the log behind an index: what a member lacks. */
   bytesBehind(index: number): number {
     let bytes = 0

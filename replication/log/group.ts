@@ -36,6 +36,8 @@ const BEAT_MS = 100
 const LEASE_BEATS = 2
 /** It stands for election where nobody with rows is elected. */
 const WITNESS_WAITS_MS = 1000
+/** Of entries that all voters have. */
+const WITNESS_KEPT_BYTES = 2 << 20
 /** A read gives up after so long, unless the host says otherwise. */
 const READ_MS = 10_000
 /** What no commit waits for is put off this long at most; so are commits behind a round that takes longer. */
@@ -102,6 +104,7 @@ export class Group {
     this.#options = options
     this.#store = store
     this.#machine = options.machine
+    if (options.isWitness === true) store.keptBytes = WITNESS_KEPT_BYTES
     this.#saver = new Saver({
       engine: options.engine,
       store,
@@ -145,6 +148,10 @@ export class Group {
   }
   get contacts(): Contacts {
     return this.#store.contacts
+  }
+  /** Of a witness: no voter lacks much of its log. */
+  get keepsLittle(): boolean {
+    return this.#store.bytes <= WITNESS_KEPT_BYTES
   }
   /** Bytes of the log that a member does not have. */
   lagBytes(node: NodeId): number {
@@ -405,6 +412,9 @@ export class Group {
   #hearOfTime({ kind, from, term, round, neededFrom }: LeaseMessage): void {
     if (term !== this.#raft.term) return
     if (neededFrom !== undefined) this.#neededByVoters = neededFrom
+    // Entries go as others are saved, and none may come.
+    if (this.#options.isWitness === true && !this.keepsLittle && this.#store.firstIndex() < this.#neededByVoters)
+      this.#saver.save({ entries: [], state: this.#state, mustSync: false }, () => {})
     if (kind === 'lease-answer') {
       this.#leases.answered(from, round)
       this.#leases.renew(this.#raft.members)

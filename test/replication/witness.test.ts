@@ -1,5 +1,10 @@
 /** The primary dies while its replica is far behind, and only a witness may have what that has missed. */
-import { expect, test } from 'vitest'
+import { randomBytes } from 'node:crypto'
+import { mkdtempSync, rmSync, statfsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { canMount, mountDisk, unmountDisk } from '../check/disks.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer, waitForReplicas } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
 
@@ -50,4 +55,31 @@ test('it does not follow a removed replica that is promoted', { timeout: LIMIT_M
   await ask(primary, 'create table t as select 1')
   await primary.kill()
   expect(await ask(await primaryOf([primary === first ? second : first]), 'table t')).toEqual([[1]])
+})
+
+test('it gets its room back once the replica has what filled it', { timeout: LIMIT_MS }, async ({ skip }) => {
+  const disk = mkdtempSync(join(tmpdir(), 'alopex-witness-'))
+  onTestFinished(() => {
+    unmountDisk(disk)
+    rmSync(disk, { recursive: true })
+  })
+  if (!canMount(disk)) skip()
+  mountDisk(disk, 100)
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await ask(first, 'create table t (note text)')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await start('witness', '--mode', 'witness', '--data', join(disk, 'data'), ...following(first))
+  await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  await waitForReplicas(first, '100ms')
+  await second.kill()
+  const isShort = () => statfsSync(disk).bavail * statfsSync(disk).bsize < 16 << 20
+  const noise = randomBytes(500_000).toString('base64')
+  for (let refusal: unknown; !isShort() || refusal !== '53100'; )
+    refusal = await ask(first, `insert into t values ('${noise}')`).catch(({ code }) => code)
+
+  await second.start()
+  await expect.poll(() => statfsSync(disk).bavail * statfsSync(disk).bsize).toBeGreaterThan(32 << 20)
+  await first.kill()
+  await untilAnswer(await primaryOf([second]), "insert into t values ('new') returning note", [['new']])
 })

@@ -17,6 +17,7 @@ import type { NodeOptions, NodeState } from '../options.ts'
 const ROOM_BYTES = 16 << 20
 /** Until a node that has left is missed. Twice as many each time, since coming back ends its sessions. */
 const MISSED_LOOKS = { first: 4, most: 256 }
+const COMPACTING_MS = 3000
 
 export class Room {
   readonly #options: NodeOptions
@@ -24,6 +25,7 @@ export class Room {
   readonly #roster: Roster
   readonly #short = new Set<NodeId>()
   #isLooking = false
+  #compactedAt = Number.NEGATIVE_INFINITY
   /** Since a primary was heard that does without this node. */
   #looks = 0
   #patience = MISSED_LOOKS.first
@@ -52,8 +54,21 @@ export class Room {
       this.#patience = MISSED_LOOKS.first
     } else if (!this.#short.has(self)) {
       // The store's newest logs go then.
-      await this.#state.engine.flush().finally(async () => (await this.#isEnough()) || this.#short.add(self))
+      await this.#state.engine.flush().finally(async () => {
+        if (await this.#isEnough()) return
+        this.#short.add(self)
+        this.#options.log.warn(`less than ${ROOM_BYTES >> 20} MB are free on the store's disk: commits may be refused`)
+      })
+    } else if (this.#isWorthCompacting) {
+      this.#compactedAt = performance.now()
+      await this.#state.engine.compact()
     }
+  }
+
+  /** The files of such a witness hold little but entries that have gone, and nobody can drop a table there. */
+  get #isWorthCompacting(): boolean {
+    const isDue = performance.now() - this.#compactedAt > COMPACTING_MS
+    return isDue && this.#state.identity.isWitness === true && this.#roster.group.keepsLittle
   }
 
   async #isEnough(): Promise<boolean> {
