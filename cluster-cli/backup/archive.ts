@@ -45,7 +45,7 @@ export interface Backup {
   readonly upTo?: number
   /** When the checkpoint was complete, by the command's clock. Older backups do not say. */
   readonly readyMs?: number
-  /** It is of a replica that could not catch up. */
+  /** It is of a replica that could not catch up, or of a primary that is cut off. */
   readonly mayLackCommits?: true
   readonly files: readonly StoredFile[]
 }

@@ -40,6 +40,24 @@ test('its backup says what it is, and a member tells it of its removal', { timeo
   expect(await refusal()).toContain('was removed')
 })
 
+test('the backup of an async primary that may be replaced removes no other', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('primary', '--mode', 'primary', '--replication', 'async')
+  const b = await start('b', '--mode', 'replica', ...following(primary))
+  const c = await start('c', '--mode', 'replica', ...following(primary))
+  await untilAnswer(primary, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  const backups = join(dirname(primary.folder), 'backups')
+  const missing = "select count(*)::int from alopex_nodes where state = 'unreachable'"
+  await b.kill()
+  await untilAnswer(primary, missing, [[1]])
+  expect(await cli(primary, 'backup', backups)).toMatchObject({ code: 0, err: '' })
+  await c.kill()
+  await untilAnswer(primary, missing, [[2]])
+  const taken = await cli(primary, 'backup', backups, '--keep', '1')
+  expect(taken).toMatchObject({ code: 0, err: expect.stringMatching(/may lack commits.*Older backups stay/) })
+  expect(await new Archive(backups).names()).toHaveLength(2)
+})
+
 async function three() {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
