@@ -47,7 +47,13 @@ export const SUITES: readonly Suite[] = [
     source: 'libmojo-pg-perl',
     read: tap,
   },
-  { name: 'dbd-pg', what: "Perl's driver, 3.16", needs: ['libdbd-pg-perl'], source: 'libdbd-pg-perl', read: tap },
+  {
+    name: 'dbd-pg',
+    what: "Perl's driver, 3.16",
+    needs: ['libdbd-pg-perl', 'libtest-warn-perl'],
+    source: 'libdbd-pg-perl',
+    read: tap,
+  },
   {
     name: 'pgjdbc',
     what: "Java's driver, 42.5",

@@ -15,7 +15,10 @@ for name in $(grep -oP '^test: \K(?!connect/).*' "$tests/ecpg_schedule"); do
 done
 
 pipeline=$built/libpq_pipeline
-[ -x "$pipeline" ] || gcc -w -I /usr/include/postgresql -I /usr/include/postgresql/internal -I "$FILES/src/include" \
+# It takes the numbers of five types from a header that only a build makes.
+mkdir catalog
+sql -c "select format('#define %sOID %s', upper(typname), oid) from pg_type where typname in ('int4', 'int8', 'interval', 'numeric', 'text')" >catalog/pg_type_d.h
+[ -x "$pipeline" ] || gcc -w -I . -I /usr/include/postgresql -I /usr/include/postgresql/internal -I "$FILES/src/include" \
   "$FILES/src/test/modules/libpq_pipeline/libpq_pipeline.c" -L "$(pg_config --pkglibdir)" -lpgcommon -lpgport -lpq -o "$pipeline"
 traced() { timeout 100 "$pipeline" -r 700 -t trace "$1" "$URL" >&2 && cat trace; }
 for name in $("$pipeline" tests); do
