@@ -24,6 +24,7 @@ const PHP = ['php-cli', 'php-pgsql']
 const RUBY = ['ruby-pg', 'ruby-minitest']
 const REDMINE_GEMS =
   'actionpack-xml-parser addressable bundler csv mail marcel mini-mime mocha net-ldap rails rbpdf request-store roadie-rails rotp rouge rqrcode zip'
+const LOADER_MODULES = 'dbix-class-schema-loader dbd-pg test-deep test-differences test-exception test-warn'
 const TRYTON_MODULES = 'dateutil defusedxml genshi lxml passlib pkg-resources polib relatorio sql werkzeug wrapt'
 /** This build has the TPC's generators and queries in it. */
 const DUCKDB = ['python-duckdb=1.0.0']
@@ -90,6 +91,27 @@ export const SUITES: readonly Suite[] = [
     read: checks,
   },
   {
+    name: 'psqlodbc',
+    what: 'ODBC driver, 13.2, in four modes',
+    needs: ['gcc', 'odbc-postgresql', 'unixodbc-dev'],
+    source: 'psqlodbc',
+    read: checks,
+  },
+  {
+    name: 'doctrine-dbal',
+    what: "PHP: Doctrine DBAL 3.6's functional tests, on both drivers",
+    needs: [...PHP, 'php-xml', 'php-doctrine-dbal', 'phpunit'],
+    source: 'php-doctrine-dbal',
+    read: checks,
+  },
+  {
+    name: 'schema-loader',
+    what: 'Perl: DBIx::Class::Schema::Loader 0.07, which reads the catalogs',
+    needs: LOADER_MODULES.split(' ').map((name) => `lib${name}-perl`),
+    source: 'libdbix-class-schema-loader-perl',
+    read: tap,
+  },
+  {
     name: 'sequel',
     what: 'Ruby ORM, 5.63',
     needs: [...RUBY, 'ruby-minitest-hooks', 'ruby-minitest-global-expectations'],
@@ -111,6 +133,12 @@ export const SUITES: readonly Suite[] = [
     read: unittest,
   },
   { name: 'peewee', what: 'Python ORM, 3.14', needs: PYTHON, source: 'peewee', read: unittest },
+  {
+    name: 'storm',
+    what: 'Python ORM, 0.25',
+    needs: [...PYTHON, 'python3-storm', 'python3-fixtures'],
+    read: unittest,
+  },
   {
     name: 'sqlalchemy',
     what: "SQLAlchemy 1.4's suite for dialects",
