@@ -62,7 +62,7 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
   const version = await client.query<{ version: string }>('select version()')
   const cluster = await clusterOf(client)
   const taken = new Date().toISOString()
-  const mayLackCommits = !(await hasCaughtUp(client)) || (cluster !== undefined && (await mayBeReplaced(client)))
+  const mayLackCommits = !(await hasCaughtUp(client))
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
   const readyMs = Date.now()
   const { store, after, up_to: upTo } = offered.rows[0]!
@@ -121,20 +121,6 @@ async function hasCaughtUp(client: pg.Client): Promise<boolean> {
   } catch (error) {
     if (error instanceof pg.DatabaseError && /^(?:57P03|53|58)/.test(error.code ?? '') && error.severity !== 'FATAL')
       return false
-    throw error
-  }
-}
-
-/** Under `async` a primary goes on alone, while the nodes that it does not reach may have elected another. So may its replica. */
-async function mayBeReplaced(client: pg.Client): Promise<boolean> {
-  try {
-    const { rows } = await client.query<{ answer: boolean }>(
-      "select 2 * count(*) filter (where state = 'unreachable') > count(*) as answer from pg_catalog.alopex_nodes where votes",
-    )
-    return rows[0]!.answer
-  } catch (error) {
-    // It does not tell this role.
-    if (error instanceof pg.DatabaseError && error.code === '42501') return false
     throw error
   }
 }

@@ -525,17 +525,17 @@ test('columns that a foreign key joins get one type, whichever table comes first
       CONSTRAINT c FOREIGN KEY (created_by) REFERENCES profiles (owner) ON DELETE CASCADE,
       CONSTRAINT k FOREIGN KEY (kind) REFERENCES kinds (kind), CONSTRAINT l FOREIGN KEY (level) REFERENCES levels (level),
       CONSTRAINT f FOREIGN KEY (flag) REFERENCES flags (flag), CONSTRAINT d FOREIGN KEY (code_id) REFERENCES codes (code));
-    INSERT INTO posts VALUES (1,'b',1,1,18446744073709551615);
+    INSERT INTO posts VALUES (1,'b',1,1,7);
     CREATE TABLE profiles (owner bigint unsigned PRIMARY KEY); INSERT INTO profiles VALUES (1);
     CREATE TABLE users (id bigint unsigned AUTO_INCREMENT PRIMARY KEY, boss bigint unsigned,
       CONSTRAINT b FOREIGN KEY (boss) REFERENCES users (id)); INSERT INTO users VALUES (1,1);
     CREATE TABLE kinds (kind enum('a','b') PRIMARY KEY); INSERT INTO kinds VALUES ('b');
     CREATE TABLE levels (level tinyint(1) PRIMARY KEY); INSERT INTO levels VALUES (1),(2);
     CREATE TABLE flags (flag tinyint(1) PRIMARY KEY); INSERT INTO flags VALUES (0),(1);
-    CREATE TABLE codes (code bigint unsigned PRIMARY KEY); INSERT INTO codes VALUES (18446744073709551615);
+    CREATE TABLE codes (code bigint unsigned PRIMARY KEY); INSERT INTO codes VALUES (7),(18446744073709551615);
     ALTER TABLE profiles ADD CONSTRAINT o FOREIGN KEY (owner) REFERENCES users (id) ON DELETE CASCADE;`)
   expect(left).toEqual([])
-  expect(await answer('posts')).toBe('(1,b,1,t,18446744073709551615)')
+  expect(await answer('posts')).toBe('(1,b,1,t,7)')
   await expect(db.execute("UPDATE posts SET kind = 'a'")).rejects.toMatchObject({ code: '23503' })
   await db.execute('DELETE FROM users')
   expect(await answer('posts')).toBe('')
@@ -550,8 +550,8 @@ test('no type of MySQL 9 or MariaDB costs a table its rows', async () => {
     INSERT INTO vectors VALUES (0xCDCCCC3D000000C0,_binary '\0\0\0@');
     CREATE TABLE empty (c char(0), v varchar(0) WITHOUT SYSTEM VERSIONING) ENGINE=InnoDB WITH SYSTEM VERSIONING;
     INSERT INTO empty VALUES ('',NULL);
-    CREATE TABLE enums (a enum('${long}'), b enum('ok ?','no'), c enum('?','?'), d enum('why?'));
-    INSERT INTO enums VALUES ('${long}','ok 👍','👎','why?');`)
+    CREATE TABLE enums (a enum('${long}'), b enum('ok ?','no'), c enum('?','?'), d enum('?'));
+    INSERT INTO enums VALUES ('${long}','ok 👍','👎','?');`)
   expect(left.map((reason) => reason.split(': ').slice(0, 2).join(': '))).toEqual([
     'shapes: the type point of p',
     'shapes: the type geomcollection of point',
@@ -565,7 +565,7 @@ test('no type of MySQL 9 or MariaDB costs a table its rows', async () => {
   expect(await answer('shapes')).toBe(String.raw`("\\x0000000001",)`)
   expect(await answer('vectors')).toBe('("[0.1,-2]",[2])')
   expect(await answer('empty')).toBe('("",)')
-  expect(await answer('(SELECT *, pg_typeof(d) FROM enums)')).toBe(`(${long},"ok 👍",👎,why?,enums_d)`)
+  expect(await answer('(SELECT *, pg_typeof(d) FROM enums)')).toBe(`(${long},"ok 👍",👎,?,enums_d)`)
 })
 
 test('a value that has no place here costs only its row, which is named', async () => {
@@ -605,4 +605,20 @@ test("a generated column is listed where a rule of MySQL's types did not come ov
     'bytes',
   ])
   expect(await answer('(SELECT twice, wide, trimmed FROM t)')).toBe('(6,2,x)')
+})
+
+test('a reference that fits no bigint keeps its row', async () => {
+  const { left, answer } = await loadText(`CREATE TABLE p (id bigint unsigned PRIMARY KEY);
+    CREATE TABLE c (owner bigint unsigned, CONSTRAINT k FOREIGN KEY (owner) REFERENCES p (id));
+    INSERT INTO c VALUES (18446744073709551615);`)
+  expect(left).toEqual(['c: owner stays numeric: bigint out of range', expect.stringContaining('the foreign key k')])
+  expect(await answer('c')).toBe('(18446744073709551615)')
+})
+
+test('the row that is left out is the bad one, whatever came before and whatever the context says', async () => {
+  const { left, answer } = await loadText(String.raw`CREATE TABLE ${'`x, line 1`'} (id int, j json);
+    INSERT INTO ${'`x, line 1`'} VALUES (0,'{');
+    INSERT INTO ${'`x, line 1`'} VALUES (1,'1'),(2,'"\\u0000"'),(3,'3');`)
+  expect(left).toEqual([expect.stringMatching(/^rows of x/), expect.stringMatching(/^row 2 .*Unicode/)])
+  expect(await answer('"x, line 1"')).toBe('(1,1)|(3,3)')
 })

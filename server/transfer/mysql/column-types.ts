@@ -1,10 +1,12 @@
 /** The types that take more than a column's definition to choose: of enums, of columns in foreign keys, and booleans. */
 import type pg from 'pg'
 import { freeName } from '../../../sql/transfer/column-names.ts'
+import { ConfigError } from '../../config/config.ts'
 import { literal, quoted } from '../formats.ts'
 import type { Origin } from './links.ts'
 import { utf8 } from './statements.ts'
 import type { MysqlColumn, MysqlTable } from './tables.ts'
+import { rowsOf } from './values.ts'
 
 export interface Known {
   readonly table: MysqlTable
@@ -14,10 +16,7 @@ export interface Known {
 /** Runs a statement, and lists it as left out if it fails. */
 export type Attempt = (line: number, what: string, text: string) => Promise<boolean>
 
-/** What `bigint unsigned` becomes. */
-const LONG_NUMBERS = ['bigint', 'numeric(20)']
 const WIDE_CHARACTER = /[\xf0-\xf4][\x80-\xbf]{3}/g
-const WITH_WIDE_CHARACTER = /'([^']{0,255}[\xf0-\xf4][^']{0,255})(?=')/g
 
 export class ColumnTypes {
   readonly #originOf: (table: string, column: MysqlColumn) => Origin
@@ -44,8 +43,6 @@ export class ColumnTypes {
         left.push(`the enum ${column.name} is text: its definition has ? for characters that its rows have`)
         type = 'text'
       } else if (column.kind === 'enum') type = await this.#enum({ table: table.name, column }, origin, line)
-      else if (!column.isCounter && LONG_NUMBERS.includes(type) && LONG_NUMBERS.includes(origin.column.type))
-        type = origin.column.type
       columns.push({ ...column, type })
     }
     return { table: { ...table, columns, left }, line }
@@ -63,6 +60,18 @@ export class ColumnTypes {
       this.#enums.set(key, isMade ? quoted(name) : 'text')
     }
     return this.#enums.get(key)!
+  }
+
+  /** After the rows, some of which may not fit: a `bigint unsigned` that refers to a bigint. */
+  async narrowReferences(tables: readonly Known[]): Promise<void> {
+    for (const { table, line } of tables)
+      for (const column of table.columns)
+        if (column.type === 'numeric(20)' && this.#originOf(table.name, column).column.type === 'bigint')
+          await this.#attempt(
+            line,
+            `${table.name}: ${column.name} stays numeric`,
+            `ALTER TABLE ${quoted(table.name)} ALTER ${quoted(column.name)} TYPE bigint`,
+          )
   }
 
   /** After the rows: numbers that only say yes and no become boolean. `counters`: as `table.column`. */
@@ -98,12 +107,25 @@ async function onlySaysYesAndNo(client: pg.ClientBase, table: string, column: My
   return rows.length === 0
 }
 
-/** MySQL writes a definition with ? for each character of four bytes, such as an emoji, and the rows with the character. */
-export function misspelledEnums({ columns }: MysqlTable, insert: string): MysqlColumn[] {
-  const doubtful = columns.filter(({ kind, labels }) => kind === 'enum' && labels!.some((label) => label.includes('?')))
-  if (doubtful.length === 0) return []
-  const written = new Set(
-    Array.from(insert.matchAll(WITH_WIDE_CHARACTER), ([, text]) => text!.replaceAll(WIDE_CHARACTER, '?')),
-  )
-  return doubtful.filter(({ labels }) => labels!.some((label) => written.has(label)))
+/**
+ * MySQL writes a definition with ? for each character of four bytes, such as an emoji, and the rows with the character.
+ * `values`: of an INSERT; `listed` gives its columns.
+ */
+export function misspelledEnums(table: MysqlTable, values: string, listed: () => MysqlColumn[]): Set<MysqlColumn> {
+  const found = new Set<MysqlColumn>()
+  const isDoubtful = ({ kind, labels }: MysqlColumn) => kind === 'enum' && labels!.some((label) => label.includes('?'))
+  if (!table.columns.some(isDoubtful) || values.search(WIDE_CHARACTER) < 0) return found
+  try {
+    const columns = listed()
+    for (const row of rowsOf(values, 0, columns, () => {}))
+      for (const [i, value] of row.slice(0, -1).split('\t').entries()) {
+        const { kind, labels = [] } = columns[i]!
+        if (kind === 'enum' && !labels.includes(value) && labels.includes(value.replaceAll(WIDE_CHARACTER, '?')))
+          found.add(columns[i]!)
+      }
+  } catch (error) {
+    // An INSERT that cannot be read is listed when its rows are loaded.
+    if (!(error instanceof ConfigError || error instanceof SyntaxError)) throw error
+  }
+  return found
 }

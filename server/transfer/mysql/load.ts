@@ -5,6 +5,7 @@
 import { stat } from 'node:fs/promises'
 import type pg from 'pg'
 import { freeName } from '../../../sql/transfer/column-names.ts'
+import { ConfigError } from '../../config/config.ts'
 import { headOf } from '../file-bytes.ts'
 import { quoted } from '../formats.ts'
 import { runOne } from '../from-files.ts'
@@ -18,7 +19,7 @@ import { typedAs } from './meanings.ts'
 import { DumpNames } from './names.ts'
 import { Numbering } from './numbering.ts'
 import { RenamedColumns } from './renamed-columns.ts'
-import { copyRows, REFUSED_ROWS_MAX } from './rows.ts'
+import { type Copied, RowCopier } from './rows.ts'
 import { DumpSettings } from './settings.ts'
 import { type DumpStatement, isUtf8, opened, uncommented, unquoted, utf8 } from './statements.ts'
 import { addedBy, type MysqlColumn, type MysqlTable, tableOf, typesOf } from './tables.ts'
@@ -95,7 +96,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   const remarks = new Map<string, number>()
   progress.begin('rows', size)
   let rows = 0
-  const refusals = new Map<string, number>()
+  const copier = new RowCopier(client)
   const numbering = new Numbering(client, counters)
   const settings = new DumpSettings()
   for await (const statement of usualStatementsOf(path, (bytes) => progress.add(bytes))) {
@@ -112,7 +113,6 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
       const tell = (remark: string): void => {
         if (!remarks.has(remark)) remarks.set(remark, statement.line)
       }
-      const room = REFUSED_ROWS_MAX - (refusals.get(name) ?? 0)
       const { count, refused } = await insert(
         client,
         statement,
@@ -121,11 +121,10 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
         renamed,
         settings,
         numbering,
+        copier,
         tell,
-        room,
       )
       rows += count
-      refusals.set(name, REFUSED_ROWS_MAX - room + refused.length)
       for (const { number, firstValue, message } of refused)
         left.push({
           line: statement.line,
@@ -135,7 +134,6 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
       await client.query('RELEASE alopex_dump')
     } catch (error) {
       await client.query('ROLLBACK TO alopex_dump')
-      refusals.set(name, REFUSED_ROWS_MAX)
       const { message } = error as Error
       const advice = /^invalid byte sequence.*: 0x(?!00)/.test(message) ? `; ${AS_UTF8}` : ''
       left.push({
@@ -148,6 +146,7 @@ export async function loadDump(client: pg.ClientBase, path: string, progress: Pr
   for (const [reason, line] of remarks) left.push({ line, reason })
   progress.begin('keys and indexes')
   await types.makeBooleans(client, [...tables.values()], counters)
+  await types.narrowReferences([...tables.values()])
   for (const { table, line } of tables.values()) {
     const text = numbering.advancing(table)
     if (text !== undefined) await attempt(line, `${table.name}: AUTO_INCREMENT`, text)
@@ -299,10 +298,12 @@ async function schemaOf(path: string, progress: Progress, left: LeftOut[]) {
       tables.delete(name)
       views.delete(name)
     }
-    const [head, into] = INSERT.exec(text) ?? []
+    const [head, into, list] = INSERT.exec(text) ?? []
     if (head !== undefined) {
       const table = tables.get(bare(into!))?.table
-      for (const column of table === undefined ? [] : misspelledEnums(table, text)) misspelled.add(column)
+      if (table !== undefined)
+        for (const column of misspelledEnums(table, text.slice(head.length), () => columnsListed(table, list, renamed)))
+          misspelled.add(column)
       if (text === head || text.endsWith(',')) unfinishedLine ??= line
       continue
     }
@@ -355,24 +356,20 @@ async function insert(
   renamed: RenamedColumns,
   settings: DumpSettings,
   numbering: Numbering,
+  copier: RowCopier,
   tell: (remark: string) => void,
-  refusedMax: number,
-): ReturnType<typeof copyRows> {
+): Promise<Copied> {
   const table = tables.get(bare(name!))?.table
   if (table === undefined) throw new Error('there is no such table: the same dump has to make it')
-  const columns =
-    list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ??
-    table.columns.filter(({ isInvisible }) => !isInvisible)
+  const columns = columnsListed(table, list, renamed)
   await numbering.beforeRows(table, columns)
-  const into = columns.filter((column) => column.isLeftOut !== true).map((column) => quoted(column.name))
   if (columns.some(({ kind }) => kind === 'instant')) await runOne(client, settings.zoneSetting)
   const isLatin1 = mayBeLatin1 && !isUtf8(text) && !areUtf8(rowsOf(text, head.length, columns, () => {}))
   const given = isLatin1 ? columns.map((column) => ({ ...column, isLatin1 })) : columns
   const rows = [...rowsOf(text, head.length, given, (remark) => tell(`${table.name}: ${remark}`))]
   // Rows that get their numbers here would get others, and text in another encoding is the whole dump's fault.
   const maySkip = rows.length > 1 && !numbering.numbers(table, columns) && (isUtf8(text) || areUtf8(rows))
-  const command = `COPY ${quoted(table.name)} (${into.join(', ')}) FROM STDIN`
-  return await copyRows(client, command, rows, maySkip ? refusedMax : 0)
+  return await copier.copy(table.name, columns, rows, maySkip)
 }
 
 /** Bytes are in hex there, so only text counts. */
@@ -381,11 +378,15 @@ function areUtf8(rows: Iterable<string>): boolean {
   return true
 }
 
+const columnsListed = (table: MysqlTable, list: string | undefined, renamed: RenamedColumns): MysqlColumn[] =>
+  list?.match(/(?:`[^`]*`|[^`,])+/g)?.map((each) => columnCalled(table, each.trim(), renamed)) ??
+  table.columns.filter(({ isInvisible }) => !isInvisible)
+
 /** MySQL does not tell capitals from small letters there. */
 function columnCalled({ columns }: MysqlTable, written: string, renamed: RenamedColumns): MysqlColumn {
   const name = renamed.nameOf(utf8(unquoted(written)))
   const found = columns.find((column) => column.name.toLowerCase() === name.toLowerCase())
-  if (found === undefined) throw new Error(`there is no column ${name}`)
+  if (found === undefined) throw new ConfigError(`there is no column ${name}`)
   return found
 }
 
