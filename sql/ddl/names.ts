@@ -96,12 +96,13 @@ export function indexColumnNames(names: readonly (string | undefined)[]): string
   return out
 }
 
-/** `_t`, `__t` …: the name of the array type of a type. */
-export function arrayTypeName(catalog: Catalog, namespace: Oid, name: string): string {
+/** `_t`, `__t` …: the name of the array type of a type. `own`: that array type, if it exists. */
+export function arrayTypeName(catalog: Catalog, namespace: Oid, name: string, own?: Oid): string {
   for (let pass = 1; ; pass++) {
     // PostgreSQL 15 gives up when the name is all underscores.
     const made =
       pass <= NAME_BYTES_MAX ? cutBytes('_'.repeat(pass) + name, NAME_BYTES_MAX) : objectName('', name, String(pass))
-    if (catalog.typeByName(namespace, made) === undefined) return made
+    const taken = catalog.typeByName(namespace, made)
+    if (taken === undefined || taken.oid === own) return made
   }
 }

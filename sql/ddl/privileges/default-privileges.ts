@@ -35,6 +35,7 @@ function change(ddl: Ddl, node: GrantStmt, kind: (typeof KINDS)[string], role: O
   if (node.is_grant === true && node.grant_option === true && grantees.includes(oid(0)))
     throw sqlError('0LP01', 'grant options can only be granted to roles')
   const letters = lettersOf(node, kind)
+  if (letters === '') return
   const known = find(editor, role, namespace, kind.letter)
   const builtIn = namespace === ANYWHERE ? defaultAcl(kind.kind, role) : []
   let acl: readonly string[] = known?.acl ?? builtIn

@@ -177,7 +177,7 @@ export function changeType(ddl: Ddl, type: Oid, change: Partial<Pick<TypeRow, 'n
         ...array,
         namespace: moved.namespace,
         owner: moved.owner,
-        name: arrayTypeName(ddl.editor, moved.namespace, moved.name),
+        name: arrayTypeName(ddl.editor, moved.namespace, moved.name, array.oid),
       })
     return
   }
