@@ -112,7 +112,7 @@ export class Post {
     const forGroup = promotions.receive(message, from)
     if (forGroup?.kind === 'heartbeat' && from === roster.group.leader) roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') readers.heard(from, message.oldest, message.isRead === true)
-    if (forGroup !== undefined) roster.group.receive(forGroup)
+    if (forGroup !== undefined) roster.group.receive(this.#parts.room.withinMeans(forGroup))
   }
 
   send(message: GroupMessage): void {

@@ -179,6 +179,7 @@ export interface Engine {
   /** Approximate number of keys in the store. */
   approximateKeys(): number
   flush(): Promise<void>
+  /** Merges all files. On a full disk a little of the reserve helps, so it is for stores of which little is left then. */
   compact(): Promise<void>
   /**
    * Writes the files of [from, to) anew without the versions that nobody who reads at `oldestReader` or later can see, and gives

@@ -1,6 +1,5 @@
 /** The primary dies while its replica is far behind, and only a witness may have what that has missed. */
-import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync, statfsSync } from 'node:fs'
+import { mkdtempSync, readdirSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -57,29 +56,37 @@ test('it does not follow a removed replica that is promoted', { timeout: LIMIT_M
   expect(await ask(await primaryOf([primary === first ? second : first]), 'table t')).toEqual([[1]])
 })
 
-test('it gets its room back once the replica has what filled it', { timeout: LIMIT_MS }, async ({ skip }) => {
+test('it gets its room back once the replica has what filled it, even after it has had to leave', {
+  timeout: LIMIT_MS,
+}, async ({ skip }) => {
   const disk = mkdtempSync(join(tmpdir(), 'alopex-witness-'))
   onTestFinished(() => {
     unmountDisk(disk)
     rmSync(disk, { recursive: true })
   })
   if (!canMount(disk)) skip()
-  mountDisk(disk, 100)
+  mountDisk(disk, 50)
+  const data = join(disk, 'data')
   const start = nodeStarter()
   const first = await start('first', '--mode', 'primary')
   await ask(first, 'create table t (note text)')
   const second = await start('second', '--mode', 'replica', ...following(first))
-  await start('witness', '--mode', 'witness', '--data', join(disk, 'data'), ...following(first))
+  const witness = await start('witness', '--mode', 'witness', '--data', data, ...following(first))
   await untilAnswer(first, 'select count(*)::int from alopex_nodes where votes', [[3]])
   await waitForReplicas(first, '100ms')
   await second.kill()
-  const isShort = () => statfsSync(disk).bavail * statfsSync(disk).bsize < 16 << 20
-  const noise = randomBytes(500_000).toString('base64')
-  for (let refusal: unknown; !isShort() || refusal !== '53100'; )
-    refusal = await ask(first, `insert into t values ('${noise}')`).catch(({ code }) => code)
+  await ask(first, 'create extension pgcrypto')
+  // It comes too quickly for the primary to hear that room is short: the witness leaves, and takes the majority along.
+  await expect(
+    ask(first, 'insert into t select gen_random_bytes(1000)::text from generate_series(1, 35000)'),
+  ).rejects.toThrow()
+  await expect.poll(() => witness.said).toContain('takes no part in its cluster for now')
 
   await second.start()
-  await expect.poll(() => statfsSync(disk).bavail * statfsSync(disk).bsize).toBeGreaterThan(32 << 20)
+  await untilAnswer(first, 'select count(*)::int from alopex_nodes where lag_bytes = 0', [[2]])
+  const stored = () => readdirSync(data).filter((name) => /\.(sst|log)$/.test(name))
+  const sizeOf = (name: string) => statSync(join(data, name), { throwIfNoEntry: false })?.size ?? 0
+  await expect.poll(() => stored().reduce((sum, name) => sum + sizeOf(name), 0)).toBeLessThan(16 << 20)
   await first.kill()
   await untilAnswer(await primaryOf([second]), "insert into t values ('new') returning note", [['new']])
 })

@@ -6,6 +6,7 @@
  *     a node that has left  comes back as soon as its store takes a write
  */
 import { statfs } from 'node:fs/promises'
+import type { GroupMessage } from '../../../replication/log/group.ts'
 import { countVotes } from '../../../replication/raft/quorum.ts'
 import { sqlError } from '../../../sql/types/error.ts'
 import type { NodeId } from '../../../storage/keys/brand.ts'
@@ -17,6 +18,7 @@ import type { NodeOptions, NodeState } from '../options.ts'
 const ROOM_BYTES = 16 << 20
 /** Until a node that has left is missed. Twice as many each time, since coming back ends its sessions. */
 const MISSED_LOOKS = { first: 4, most: 256 }
+const SMALL_BYTES = 64 << 10
 const COMPACTING_MS = 3000
 
 export class Room {
@@ -25,6 +27,8 @@ export class Room {
   readonly #roster: Roster
   readonly #short = new Set<NodeId>()
   #isLooking = false
+  /** Since there was room the last time. */
+  #hasLeft = false
   #compactedAt = Number.NEGATIVE_INFINITY
   /** Since a primary was heard that does without this node. */
   #looks = 0
@@ -51,6 +55,7 @@ export class Room {
     const { self } = this.#roster
     if (await this.#isEnough()) {
       this.#short.delete(self)
+      this.#hasLeft = false
       this.#patience = MISSED_LOOKS.first
     } else if (!this.#short.has(self)) {
       // The store's newest logs go then.
@@ -90,6 +95,13 @@ export class Room {
     else this.#short.delete(from)
   }
 
+  /** A witness that is back on a full disk takes no rows, or it would leave again before it hears that its own may go. */
+  withinMeans(message: GroupMessage): GroupMessage {
+    if (!this.#hasLeft || this.#state.identity.isWitness !== true || message.kind !== 'append') return message
+    const bytes = message.entries.reduce((sum, { data }) => sum + data.length, 0)
+    return bytes > SMALL_BYTES && !this.#roster.group.keepsLittle ? { ...message, entries: [] } : message
+  }
+
   get #isShortOnMost(): boolean {
     if (this.#short.size === 0) return false
     const roster = this.#roster
@@ -112,6 +124,7 @@ export class Room {
   /** Of a node that has left. */
   async isTimeToReturn(): Promise<boolean> {
     if (await this.#isEnough()) return true
+    this.#hasLeft = true
     if (this.#looks < this.#patience) return false
     this.#looks = 0
     this.#patience = Math.min(2 * this.#patience, MISSED_LOOKS.most)

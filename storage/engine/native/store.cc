@@ -577,11 +577,13 @@ Status Store::Flush() { return db_->Flush(rocksdb::FlushOptions(), families_); }
 Status Store::Compact() {
   std::lock_guard<std::mutex> lock(compacting_);
   Status status = Flush();
+  files_->BeginMakingRoom(kReserve / 2, false);
   for (auto* family : families_) {
     rocksdb::CompactRangeOptions options;
     options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
     if (status.ok()) status = db_->CompactRange(options, family, nullptr, nullptr);
   }
+  files_->EndMakingRoom();
   return status;
 }
 
