@@ -357,7 +357,7 @@ const say = (line: string): void => void process.stdout.write(`${line}\n`)
 const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${line}\n`)
 
 const ofLacking = (name: string): string =>
-  `backup ${name} may lack commits: it is of a replica that could not catch up with its primary, or of a primary that others may have replaced`
+  `backup ${name} may lack commits: it is of a replica that could not catch up with its primary, or of a primary that was replaced`
 
 async function warnOfFolder(archive: Archive, name: string): Promise<void> {
   for (const line of [await ofMixedFolder(archive, name), await ofWrongDate(archive)])

@@ -37,6 +37,8 @@ export interface Backup {
   /** Of which the store was a node, and the host and port that were asked. Older backups do not say. */
   readonly cluster?: string
   readonly address?: string
+  /** Of that cluster: it grows with each new primary. */
+  readonly term?: number
   /**
    * Of the store's own time: all that was committed up to `after` is in it, and nothing later than `upTo`. Older backups do
    * not say so.
@@ -45,7 +47,7 @@ export interface Backup {
   readonly upTo?: number
   /** When the checkpoint was complete, by the command's clock. Older backups do not say. */
   readonly readyMs?: number
-  /** It is of a replica that could not catch up, or of a primary that is cut off. */
+  /** It is of a replica that could not catch up, or of a primary that was replaced. */
   readonly mayLackCommits?: true
   readonly files: readonly StoredFile[]
 }

@@ -175,7 +175,7 @@ async function clusterWatch(
   return async () => {
     if (performance.now() - askedAt < RETRY_MS) return
     askedAt = performance.now()
-    const cluster = await clusterOf(client)
+    const cluster = (await clusterOf(client))?.cluster
     if (cluster === undefined || cluster === known) return
     known = cluster
     // The changes matter more.

@@ -10,6 +10,7 @@ import { warnOfSilence } from '../../server/transfer/changes/silence.ts'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
+import { readSources } from './sources.ts'
 
 export interface Taken {
   readonly name: string
@@ -60,9 +61,9 @@ export async function takeBackup(
 export async function takeFrom(archive: Archive, client: pg.Client, progress: Progress = QUIET): Promise<Taken> {
   await client.query(SETTINGS)
   const version = await client.query<{ version: string }>('select version()')
-  const cluster = await clusterOf(client)
+  const { cluster, term } = (await clusterOf(client)) ?? {}
   const taken = new Date().toISOString()
-  const mayLackCommits = !(await hasCaughtUp(client))
+  const isCurrent = await hasCaughtUp(client)
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
   const readyMs = Date.now()
   const { store, after, up_to: upTo } = offered.rows[0]!
@@ -92,11 +93,13 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
   for (const file of files)
     if (!(await archive.has(file)))
       throw new BackupError(`${file.name} was taken out of ${archive.folder} meanwhile: run the backup again`)
+  const mayLackCommits = !isCurrent || (await knowsLaterPrimary(archive, cluster, term))
   const source = { store, ...(cluster !== undefined && { cluster }), address: `${client.host}:${client.port}` }
   const name = await archive.write({
     taken,
     server: version.rows[0]!.version,
     ...source,
+    ...(term !== undefined && !mayLackCommits && { term }),
     after,
     upTo,
     readyMs,
@@ -125,11 +128,21 @@ async function hasCaughtUp(client: pg.Client): Promise<boolean> {
   }
 }
 
+/** Under `async` a primary that is cut off goes on alone, and does not know that it was replaced. The other's backups tell. */
+async function knowsLaterPrimary(archive: Archive, cluster: string | undefined, term = 0): Promise<boolean> {
+  if (term === 0) return false
+  const { sources } = await readSources(archive)
+  return sources.flat().some(({ backup }) => backup.cluster === cluster && (backup.term ?? 0) > term)
+}
+
 /** undefined: the server is on its own, or does not tell this role. */
-export async function clusterOf(client: pg.ClientBase): Promise<string | undefined> {
+export async function clusterOf(client: pg.ClientBase): Promise<{ cluster: string; term: number } | undefined> {
   try {
-    const { rows } = await client.query<{ cluster: string | null }>('select cluster from pg_catalog.alopex_replication')
-    return rows[0]?.cluster || undefined
+    const { rows } = await client.query<{ cluster: string | null; term: string | null }>(
+      'select cluster, term from pg_catalog.alopex_replication',
+    )
+    const [row] = rows
+    return row?.cluster ? { cluster: row.cluster, term: Number(row.term) } : undefined
   } catch (error) {
     // A release from before clusters has no such view.
     if (error instanceof pg.DatabaseError && (error.code === '42P01' || error.code === '42501')) return undefined

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Command } from 'commander'
 import pg from 'pg'
-import { addressOf, connected, replicationStatus, switchOver } from '../replication/replication.ts'
+import { connected, nodeAt, replicationStatus, switchOver } from '../replication/replication.ts'
 import { type ClusterStatus, clusterStatus, printClusterStatus, readRanges } from './ranges.ts'
 
 const COPIES_MIN = 3
@@ -120,7 +120,7 @@ export async function decommission(connection: pg.ClientConfig, name: string, te
   if (leader?.name === name)
     leader = (await switchOver(connection, undefined)).nodes.find(({ role }) => role === 'primary')
   if (leader === undefined) throw new Error('no node leads the cluster now: try again')
-  await connected({ ...connection, ...addressOf(leader.address) }, (client) =>
+  await connected(nodeAt(connection, leader.address), (client) =>
     client.query('select pg_catalog.alopex_node_remove($1)', [name]),
   )
   return status.cluster

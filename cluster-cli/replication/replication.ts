@@ -9,6 +9,9 @@ import { freePortFrom } from '../free-port.ts'
 import { printTable } from '../printing.ts'
 
 const PROMOTED_TRIES = 600
+/** A frozen node takes connections, and never answers. */
+const GREETING_MS = 5000
+const PATIENCE_MS = 15_000
 
 export interface NodeRow {
   readonly name: string
@@ -43,15 +46,23 @@ export const opened = (connection: pg.ClientConfig): Promise<pg.Client> =>
     connection.database,
   )
 
+/** Of a node that another has named. */
+export const nodeAt = (connection: pg.ClientConfig, address: string, waitMs = PATIENCE_MS): pg.ClientConfig => ({
+  ...connection,
+  ...addressOf(address),
+  connectionTimeoutMillis: waitMs,
+})
+
 /** From the primary, where it can be reached: only it knows how far the others are. */
 export async function replicationStatus(connection: pg.ClientConfig): Promise<Status> {
   const own = await connected(connection, readStatus)
   const primary = own.nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) return own
   // Waiting for a silent primary takes so long that the first answer is out of date.
-  return connected({ ...connection, ...addressOf(primary.address) }, readStatus).catch(() =>
-    connected(connection, readStatus),
-  )
+  return connected(
+    { ...nodeAt(connection, primary.address, GREETING_MS), query_timeout: PATIENCE_MS },
+    readStatus,
+  ).catch(() => connected(connection, readStatus))
 }
 
 /** The same, of a server that is to get replicas: one on its own becomes a primary when it is asked for an invitation. */
@@ -108,7 +119,7 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
   const before = await replicationStatus(connection)
   const primary = before.nodes.find(({ role }) => role === 'primary')
   if (primary === undefined) throw new Error('there is no primary to hand over')
-  const at = { ...connection, ...addressOf(primary.address) }
+  const at = nodeAt(connection, primary.address)
   await connected(at, (client) => client.query('select alopex_switchover($1)', [to ?? null])).catch(
     (error: unknown) => {
       if (error instanceof pg.DatabaseError && error.code !== '57P01') throw error
@@ -116,7 +127,7 @@ export async function switchOver(connection: pg.ClientConfig, to: string | undef
   )
   // Without a primary each question takes seconds.
   const end = performance.now() + 60_000
-  const impatient = { ...connection, connectionTimeoutMillis: 15_000, query_timeout: 15_000 }
+  const impatient = { ...connection, connectionTimeoutMillis: PATIENCE_MS, query_timeout: PATIENCE_MS }
   for (let tries = 0; ; tries++) {
     const now = await replicationStatus(impatient).catch(() => undefined)
     const next = now?.nodes.find(({ state }) => state === 'leading')
@@ -172,10 +183,12 @@ export async function promote(
   name: string | undefined,
   isForced: boolean,
 ): Promise<string> {
+  // A replica names its primary for some seconds after that has fallen silent.
+  await replicationStatus(connection)
   const { nodes } = await connected(connection, readStatus)
   const node = name === undefined ? undefined : nodes.find((each) => each.name === name)
   if (name !== undefined && node === undefined) throw new Error(`there is no node named "${name}"`)
-  const at = node === undefined ? connection : { ...connection, ...addressOf(node.address) }
+  const at = node === undefined ? connection : nodeAt(connection, node.address)
   const primary = nodes.find(({ role, state }) => role === 'primary' && state === 'leading')
   if (primary !== undefined) {
     const self = node?.name ?? nodes.find(({ last_contact_ms: silence }) => silence === 0)?.name
@@ -217,7 +230,7 @@ export async function lostChanges(
   const silent: string[] = []
   for (const { name, address, role } of nodes) {
     if (role === 'witness') continue
-    const { rows } = await connected({ ...connection, ...addressOf(address) }, (client) =>
+    const { rows } = await connected(nodeAt(connection, address), (client) =>
       client.query<DatedRow>(`select node, committed_at::text, database, relation, change, "row", sql,
         extract(epoch from committed_at)::float8 as seconds from alopex_lost`),
     ).catch((error: unknown) => {

@@ -36,7 +36,7 @@ export async function createSnapshot({
     if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
     else if ((await withProgress((progress) => takeBackup(archive, from, progress))).mayLackCommits)
       process.stderr.write(
-        'alopex-cli: the snapshot may lack commits: this replica could not catch up with its primary, or this primary may have been replaced\n',
+        'alopex-cli: the snapshot may lack commits: this replica could not catch up with its primary\n',
       )
     await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
     await rm(archive.folder, { recursive: true })

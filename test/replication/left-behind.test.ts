@@ -1,6 +1,6 @@
 /** A replica that was away does not pass for a current one: neither in a backup, nor after it was removed. */
 import { dirname, join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
@@ -40,20 +40,22 @@ test('its backup says what it is, and a member tells it of its removal', { timeo
   expect(await refusal()).toContain('was removed')
 })
 
-test('the backup of an async primary that may be replaced removes no other', { timeout: LIMIT_MS }, async () => {
+test("the backup of an async primary that was replaced does not remove its successor's", {
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
-  const primary = await start('primary', '--mode', 'primary', '--replication', 'async')
-  const b = await start('b', '--mode', 'replica', ...following(primary))
-  const c = await start('c', '--mode', 'replica', ...following(primary))
-  await untilAnswer(primary, 'select count(*)::int from alopex_nodes where votes', [[3]])
-  const backups = join(dirname(primary.folder), 'backups')
-  const missing = "select count(*)::int from alopex_nodes where state = 'unreachable'"
-  await b.kill()
-  await untilAnswer(primary, missing, [[1]])
-  expect(await cli(primary, 'backup', backups)).toMatchObject({ code: 0, err: '' })
-  await c.kill()
-  await untilAnswer(primary, missing, [[2]])
-  const taken = await cli(primary, 'backup', backups, '--keep', '1')
+  const old = await start('old', '--mode', 'primary', '--replication', 'async')
+  const next = await start('next', '--mode', 'replica', ...following(old))
+  const backups = join(dirname(old.folder), 'backups')
+  expect(await cli(old, 'backup', backups)).toMatchObject({ code: 0, err: '' })
+  // The replica still takes it for the primary when the command begins.
+  process.kill(old.pid, 'SIGSTOP')
+  onTestFinished(() => old.kill())
+  expect(await cli(next, 'replication', 'promote', '--force')).toMatchObject({ code: 0 })
+  expect(await cli(next, 'backup', backups, '--keep', '1')).toMatchObject({ code: 0, err: '' })
+  await next.kill()
+  process.kill(old.pid, 'SIGCONT')
+  const taken = await cli(old, 'backup', backups, '--keep', '1')
   expect(taken).toMatchObject({ code: 0, err: expect.stringMatching(/may lack commits.*Older backups stay/) })
   expect(await new Archive(backups).names()).toHaveLength(2)
 })
