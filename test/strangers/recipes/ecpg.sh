@@ -18,8 +18,26 @@ pipeline=$built/libpq_pipeline
 # It takes the numbers of five types from a header that only a build makes.
 mkdir catalog
 sql -c "select format('#define %sOID %s', upper(typname), oid) from pg_type where typname in ('int4', 'int8', 'interval', 'numeric', 'text')" >catalog/pg_type_d.h
+# What it needs of PostgreSQL's own libraries, the C library has too.
+cat >port.c <<'C'
+#define _GNU_SOURCE
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#define PRINTS(call) { va_list values; va_start(values, format); return call; }
+int pg_vfprintf(FILE *file, char *format, va_list values) { return vfprintf(file, format, values); }
+int pg_fprintf(FILE *file, char *format, ...) PRINTS(vfprintf(file, format, values))
+int pg_printf(char *format, ...) PRINTS(vprintf(format, values))
+int pg_sprintf(char *text, char *format, ...) PRINTS(vsprintf(text, format, values))
+int pg_snprintf(char *text, size_t size, char *format, ...) PRINTS(vsnprintf(text, size, format, values))
+char *psprintf(char *format, ...) { char *text; PRINTS((vasprintf(&text, format, values), text)) }
+void pfree(void *memory) { free(memory); }
+char *pg_strdup(char *text) { return strdup(text); }
+char *pg_strerror(int number) { return strerror(number); }
+C
 [ -x "$pipeline" ] || gcc -w -I . -I /usr/include/postgresql -I /usr/include/postgresql/internal -I "$FILES/src/include" \
-  "$FILES/src/test/modules/libpq_pipeline/libpq_pipeline.c" -L "$(pg_config --pkglibdir)" -lpgcommon -lpgport -lpq -o "$pipeline"
+  "$FILES/src/test/modules/libpq_pipeline/libpq_pipeline.c" port.c -lpq -o "$pipeline"
 traced() { timeout 100 "$pipeline" -r 700 -t trace "$1" "$URL" >&2 && cat trace; }
 for name in $("$pipeline" tests); do
   if [ -f "$FILES/src/test/modules/libpq_pipeline/traces/$name.trace" ]; then answer "pipeline $name" traced "$name"
