@@ -49,7 +49,8 @@ dialect_suite() {
   cp "$RECIPES/requirements.py" .
   echo 'from sqlalchemy.testing.plugin.pytestplugin import *' >conftest.py
   echo "from $1.testing.suite import *" >test_suite.py
-  python3 -m pytest -q -rpfE --tb=short -p no:asyncio -p no:cacheprovider test_suite.py
+  # The cases' names have the server's minor version.
+  python3 -m pytest -q -rpfE --tb=short -p no:asyncio -p no:cacheprovider test_suite.py | sed -E 's/(psycopg2_15)_[0-9]+/\1/'
 }
 
 # tpc BENCHMARK SCALE [WITHOUT_LOOPS]: each query is a case, and says how long it took. Its rows are sorted, for those that tie may come
