@@ -128,7 +128,7 @@ async function hasCaughtUp(client: pg.Client): Promise<boolean> {
   }
 }
 
-/** Under `async` a primary that is cut off goes on alone, and does not know that it was replaced. The other's backups tell. */
+/** Under `async`, or after a forced promotion, a primary may go on without knowing that it was replaced. The other's backups tell. */
 async function knowsLaterPrimary(archive: Archive, cluster: string | undefined, term = 0): Promise<boolean> {
   if (term === 0) return false
   const { sources } = await readSources(archive)

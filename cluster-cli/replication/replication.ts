@@ -183,7 +183,7 @@ export async function promote(
   name: string | undefined,
   isForced: boolean,
 ): Promise<string> {
-  // A replica names its primary for some seconds after that has fallen silent.
+  // A replica names its primary for some seconds after that has fallen silent: asking the primary first outlasts them.
   await replicationStatus(connection)
   const { nodes } = await connected(connection, readStatus)
   const node = name === undefined ? undefined : nodes.find((each) => each.name === name)

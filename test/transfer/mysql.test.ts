@@ -622,3 +622,11 @@ test('the row that is left out is the bad one, whatever came before and whatever
   expect(left).toEqual([expect.stringMatching(/^rows of x/), expect.stringMatching(/^row 2 .*Unicode/)])
   expect(await answer('"x, line 1"')).toBe('(1,1)|(3,3)')
 })
+
+test('a view computes with a reference as MySQL does, whichever type that has got', async () => {
+  const { left, answer } = await loadText(`CREATE TABLE p (id bigint unsigned PRIMARY KEY); INSERT INTO p VALUES (5);
+    CREATE TABLE c (owner bigint unsigned, CONSTRAINT k FOREIGN KEY (owner) REFERENCES p (id)); INSERT INTO c VALUES (5);
+    CREATE VIEW v AS select owner / 2 as half, round(owner) as whole, concat('n', owner) as label from c;`)
+  expect(left).toEqual([])
+  expect(await answer('v')).toBe('(2.5000,5,n5)')
+})

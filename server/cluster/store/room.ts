@@ -4,6 +4,8 @@
  *
  *     the primary           commits only what drops or empties something
  *     a node that has left  comes back as soon as its store takes a write
+ *
+ * A witness has no table to drop. It merges its files once the others have its entries.
  */
 import { statfs } from 'node:fs/promises'
 import type { GroupMessage } from '../../../replication/log/group.ts'
@@ -18,6 +20,7 @@ import type { NodeOptions, NodeState } from '../options.ts'
 const ROOM_BYTES = 16 << 20
 /** Until a node that has left is missed. Twice as many each time, since coming back ends its sessions. */
 const MISSED_LOOKS = { first: 4, most: 256 }
+/** Entries of so many bytes, such as a new leader's first, still fit into a full disk's reserve. */
 const SMALL_BYTES = 64 << 10
 const COMPACTING_MS = 3000
 

@@ -1,5 +1,5 @@
 /**
- * Columns that a foreign key joins need one type here. A column's own definition does not always say which: `bigint unsigned` may be
+ * Columns that a foreign key joins need types that fit each other. A column's own definition does not always say which: `bigint unsigned` may be
  * bigint or numeric, each enum has a type of its own, and `tinyint(1)` is boolean only if its values allow. So each follows the column
  * that it refers to in the end, its origin.
  */
