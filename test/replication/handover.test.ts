@@ -1,12 +1,12 @@
 /** Of two nodes, the one that takes over waits for the other from its first commit, whatever was being agreed just before. */
 
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test, vi } from 'vitest'
 import { Membership, type MembershipOptions } from '../../server/cluster/members/membership.ts'
 import { type Agreement, FIRST_AGREEMENT, readAgreement } from '../../server/cluster/members/policy.ts'
 import { Roster } from '../../server/cluster/members/roster.ts'
 
 /** Node 1 leads and has the only vote. As in Raft, a change takes a moment, and one that is proposed meanwhile is dropped. */
-function twoNodes(inStep: number[]) {
+function twoNodes(inStep: number[], options = {}) {
   const members = { voters: new Set([1]), outgoing: new Set(), learners: new Set([2]) }
   const group = {
     members,
@@ -39,6 +39,7 @@ function twoNodes(inStep: number[]) {
     isReplica: () => false,
     syncTimeoutMs: () => 60_000,
     clusterTimeoutMs: () => 60_000,
+    ...options,
   } as unknown as MembershipOptions)
   return { roster, membership }
 }
@@ -58,6 +59,24 @@ test('a policy is not taken for set while another is on its way', async () => {
   const { roster, membership } = twoNodes([2])
   await Promise.all([membership.agree({ replication: 'async' }), membership.agree({ replication: 'semi-sync' })])
   expect(roster.agreement.replication).toBe('semi-sync')
+})
+
+test('a replica is waited for as long as it was told, though the timeout is lowered when it hears no more', () => {
+  vi.useFakeTimers()
+  onTestFinished(() => void vi.useRealTimers())
+  let [timeoutMs, silence] = [60_000, 0]
+  const { roster, membership } = twoNodes([2], { syncTimeoutMs: () => timeoutMs, mesh: { silence: () => silence } })
+  membership.look()
+  const told = membership.awaitedUntil(2 as never)!
+  ;[timeoutMs, silence] = [100, 60_000]
+  const loweredAt = Date.now()
+  while (roster.agreement.inStep.includes(2 as never)) {
+    membership.awaitedUntil(2 as never)
+    membership.look()
+    vi.advanceTimersByTime(500)
+  }
+  expect(Date.now()).toBeGreaterThanOrEqual(told)
+  expect(Date.now() - loweredAt).toBeLessThan(5000)
 })
 
 test.each([

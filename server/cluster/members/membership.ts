@@ -27,6 +27,8 @@ import type { Roster } from './roster.ts'
 
 /** How often the primary looks after its replicas. */
 export const LOOK_MS = 1000
+/** A replica is promised no more patience than this, so that a timeout that is lowered takes effect soon. */
+const PROMISED_MAX_MS = 3 * LOOK_MS
 
 const ofAgreement = (): readonly MembersStep[] => [{ kind: 'update', node: CLUSTER }]
 
@@ -55,6 +57,8 @@ export class Membership {
   beingRemoved: NodeId | undefined
   /** When each replica last took something, or had everything. */
   readonly #movedOn = new Map<NodeId, { readonly match: number; readonly at: number }>()
+  /** Until when each replica has been told that commits wait for it. It may never hear of a shorter timeout. */
+  readonly #promised = new Map<NodeId, number>()
   /** Who was asked to take over since this node became the primary, the latest last. */
   #asked: readonly NodeId[] = []
 
@@ -80,7 +84,9 @@ export class Membership {
     const { agreement, holders, self } = this.#roster
     const last = this.#movedOn.get(node)
     if (last === undefined || !awaitedBy(agreement, holders, self).has(node)) return undefined
-    return Math.floor(Date.now() + last.at - performance.now() + this.#options.syncTimeoutMs())
+    const until = last.at + Math.min(this.#options.syncTimeoutMs(), PROMISED_MAX_MS)
+    this.#promised.set(node, Math.max(until, this.#promised.get(node) ?? 0))
+    return Math.floor(Date.now() + until - performance.now())
   }
 
   look(): void {
@@ -119,7 +125,7 @@ export class Membership {
       const last = this.#movedOn.get(node)
       if (last === undefined || (isHeard && (match > last.match || this.#roster.group.lagBytes(node) === 0)))
         this.#movedOn.set(node, { match, at: now })
-      const goesOn = now - this.#movedOn.get(node)!.at < timeoutMs
+      const goesOn = now - this.#movedOn.get(node)!.at < timeoutMs || now < (this.#promised.get(node) ?? 0)
       return goesOn && (agreement.inStep.includes(node) || (isHeard && this.#roster.hasCaughtUp(node)))
     })
     if (isDeepStrictEqual(inStep, agreement.inStep)) return

@@ -258,7 +258,7 @@ export class Promotions {
     const { sentAt, awaitedUntil } = this.#standing
     const until = new Date(awaitedUntil ?? sentAt).toISOString()
     return awaitedUntil !== undefined
-      ? `Nothing is lost that the old primary answered before ${until}; what it answered later is.`
+      ? `Nothing is lost that the old primary answered before ${until}; what it answered later may be.`
       : `What the old primary answered after ${until} is lost, and what had not come here by then.`
   }
 }
