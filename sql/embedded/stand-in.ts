@@ -82,6 +82,8 @@ export class StandIn implements Asker {
   readonly #mirrors: Mirrors
   readonly #terms: Terms
   readonly #gate: Gate
+  /** A replica lacks what the client may know of: its session can wait for that. */
+  #isBehind = false
   readonly #attempt: Attempt
   readonly #catalog: Catalog
   readonly #times: { transactionStart: number; statementStart: number }
@@ -169,11 +171,12 @@ export class StandIn implements Asker {
   }
 
   get isRecalled(): boolean {
-    return this.#gate.epoch !== this.#terms.epoch || !this.#gate.isOpen
+    return this.#isBehind || this.#gate.epoch !== this.#terms.epoch || !this.#gate.isOpen
   }
 
   begin(): void {
     this.#mirrors.asker = this
+    this.#isBehind ||= !this.#gate.untilAwaited()
     const snapshot = this.#gate.enter(this.#terms.thread)
     if (snapshot !== this.#txn.snapshot) this.#txn.reader = this.#mirrors.host.readerAt(snapshot, false)
     this.#began = performance.now()

@@ -92,3 +92,27 @@ test('notices wait for a client that does not read', { timeout: LIMIT_MS }, asyn
   await done
   expect(notices).toBe(20000)
 })
+
+test.each(['off', 'on'])(
+  'a session sees what another has written through its replica, on another thread: %s',
+  { timeout: LIMIT_MS },
+  async (isLent) => {
+    const start = nodeStarter()
+    const primary = await start('first', '--mode', 'primary', '--replication', 'async')
+    const replica = await start('second', '--mode', 'replica', '--threads', '2', ...following(primary))
+    await ask(replica, 'create table t (id int primary key, n int); insert into t values (1, 0)')
+    const [writer, reader] = [await connect(replica), await connect(replica)]
+    await reader.query(`set force_parallel_mode = ${isLent}`)
+    const read = async () => (await reader.query('select n from t where id = 1')).rows[0].n
+    const lent = "select count(*)::int from pg_stat_activity where wait_event = 'Thread1'"
+    if (isLent === 'on') await expect.poll(() => read().then(() => ask(replica, lent))).toEqual([[1]])
+    for (let n = 1; n <= 200; n++) {
+      const begun = performance.now()
+      await writer.query(`update t set n = ${n}`)
+      const seen = await read()
+      // A machine that stands still for a second ends the promise.
+      if (performance.now() - begun < 1000) expect(seen).toBe(n)
+      else await expect.poll(read).toBe(n)
+    }
+  },
+)

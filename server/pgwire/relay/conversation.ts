@@ -7,6 +7,7 @@ import type { Passage } from '../../../sql/session/nodes/passage.ts'
 import type { Reach } from '../../../sql/session/nodes/reach.ts'
 import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
 import type { MaybePromise, Signature } from '../../../sql/session/session.ts'
+import { SESSION_TOKEN } from '../../../sql/session/settings/cluster.ts'
 import { askOutcome, COMMITTING } from '../../../sql/session/sqlstate-of.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { BIND, CLOSE, PARSE, QUERY, SYNC, TERMINATE } from '../frontend.ts'
@@ -245,6 +246,7 @@ export class Conversation {
     if (name === 'client_encoding') this.#host.encodingChanged(value!)
     if (name === LEFTOVERS) this.isForGood = this.hasStateThere = true
     if (name === COMMITTING) this.#committing = value
+    if (name === SESSION_TOKEN) this.#passage.heardToken(value!)
     if (name === SIGNATURE) this.#doubts.learn(JSON.parse(value!) as Signature)
     if (name === EMPTY_SETTING) this.there.declareSetting(value!)
     return name !== LEFTOVERS && name !== EMPTY_SETTING && name !== COMMITTING && name !== SIGNATURE

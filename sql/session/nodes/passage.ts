@@ -23,6 +23,7 @@ import type { MaybePromise } from '../session.ts'
 import { settingDefinition } from '../settings/definitions.ts'
 import type { SettingChange } from '../settings/settings.ts'
 import type { Strings } from '../strings.ts'
+import type { AnsweredCommits } from './answered.ts'
 import { literal } from './ascii.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
 import { type Block, canMove, setting, statementsOf } from './moving-block.ts'
@@ -51,7 +52,7 @@ interface PassageHost extends Block {
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
   readonly catalog: Catalog
-  readonly server: { readonly catalogs: { catalog(database: Oid): Catalog } }
+  readonly server: { readonly catalogs: { catalog(database: Oid): Catalog }; readonly answered: AnsweredCommits }
   readonly allowedRoles: ReadonlyMap<string, Oid>
   readonly strings: Strings
   readonly identity: {
@@ -345,6 +346,11 @@ export class Passage {
     this.heardOfCommit()
   }
 
+  /** The primary has named a commit: the other sessions here are to see it too. */
+  heardToken(token: string): void {
+    if (!this.isOfPrimary && this.#cluster.distribution === undefined) this.#host.server.answered.add(Number(token))
+  }
+
   /** What the session reads next has to show it. */
   heardOfCommit(): void {
     this.#toldAt = this.#cluster.toldAt = performance.now()
@@ -370,7 +376,9 @@ export class Passage {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
     const oldest = (this.#refreshedFor = this.#stalenessMs)
     const isFresh = !this.#isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
-    return isFresh ? undefined : this.#catchUp()
+    if (!isFresh) return this.#waitFor(this.#cluster.catchUp())
+    const { answered } = this.#host.server
+    return answered.areHere ? undefined : this.#waitFor(answered.untilHere(this.#cluster))
   }
 
   /** Between the statements of one message, which may have asked for more. */
@@ -388,7 +396,7 @@ export class Passage {
   }
 
   /** It may take as long as applying a large commit does; a cancel and statement_timeout end it. */
-  async #catchUp(): Promise<void> {
+  async #waitFor(caughtUp: Promise<void>): Promise<void> {
     const timeoutMs = this.#host.settings.quick.statementTimeoutMs
     let timer: NodeJS.Timeout | undefined
     try {
@@ -396,7 +404,7 @@ export class Passage {
         this.#cancelCatchingUp = () => reject(sqlError('57014', 'canceling statement due to user request'))
         if (timeoutMs > 0)
           timer = setTimeout(() => reject(sqlError('57014', 'canceling statement due to statement timeout')), timeoutMs)
-        this.#cluster.catchUp().then(resolve, () =>
+        caughtUp.then(resolve, () =>
           reject(
             sqlError('57P03', 'this node cannot tell whether it has the newest commits', {
               hint: 'No primary answers. With alopex.max_staleness = -1 new sessions read what is here.',
