@@ -74,10 +74,11 @@ export class Admission {
   async #admit(claim: Claim): Promise<Caller> {
     const { database, listener } = this.#options
     const { socket } = claim
-    const certified =
-      socket instanceof TLSSocket
-        ? certifiedName(socket.getPeerX509Certificate(), listener.keys?.authorities ?? [])
-        : undefined
+    const shown = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined
+    const certified = certifiedName(shown, listener.keys?.authorities ?? [])
+    // It means to be somebody else than the superuser.
+    if (shown !== undefined && certified === undefined && claim.authorization === undefined)
+      throw sqlError('28000', "the client's certificate is not trusted, or names no role")
     const proof = proofOf(claim.authorization, certified ?? USUAL)
     const { user } = proof
     // Nodes of a cluster come under such names, and by the wire only.

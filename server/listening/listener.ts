@@ -516,7 +516,14 @@ function identityOf(tls: TlsFiles | undefined, isPumped: boolean): Identity | un
   const authorities = ca === undefined ? [] : readAuthorities(ca)
   return {
     // Clients are told whose certificates are asked for.
-    context: createSecureContext({ cert, key, ...(ca === undefined ? {} : { ca }), minVersion: 'TLSv1.2' }),
+    context: createSecureContext({
+      cert,
+      key,
+      ...(ca === undefined ? {} : { ca }),
+      minVersion: 'TLSv1.2',
+      // Where certificates are asked for, OpenSSL fails a resumed handshake without one.
+      sessionIdContext: 'alopex',
+    }),
     newChannel: isPumped ? channelsFor({ ...tls, authorities: authorities.join('') }) : undefined,
     authorities,
     endPointHash: endPointHash(tls.certificate),

@@ -1,5 +1,6 @@
 /** Who gets in over HTTP, and who does not: web pages, passwords, tokens, rules, TLS, limits; and which ports are taken. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { Agent } from 'node:https'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -272,6 +273,14 @@ test('HBA rules hold, with TLS and without, and are read again', async () => {
     'secure',
   ])
   expect([await who(ruled, basic('carded'), { ca }), await who(ruled, {}, card)]).toEqual([403, 'carded'])
+  // Each request has a connection of its own, and all but the first resume its TLS session.
+  const resuming = { ...card, agent: new Agent() }
+  for (let i = 0; i < 3; i++) expect(await who(ruled, {}, resuming)).toBe('carded')
+  const cluster = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.url).pathname
+  for (const words of [['create-ca'], ['create-client', 'carded']])
+    await program(process.execPath, [cluster, 'cert', ...words, '--dir', file('other')])
+  const foreign = { ca, cert: readFileSync(file('other/carded.crt')), key: readFileSync(file('other/carded.key')) }
+  expect([await who(ruled, {}, foreign), await who(ruled, basic('app', 'a'), foreign)]).toEqual([403, 'app'])
   const own = { sql: 'select ssl, host(inet_client_addr()) from pg_stat_ssl where pid = pg_backend_pid()' }
   expect((await http(ruled, 'POST /v1/query', own, {}, { ca })).json.rows).toEqual([{ ssl: true, host: '127.0.0.1' }])
   writeFileSync(file('hba'), `host all app 127.0.0.1/32 reject${RULES}`)
