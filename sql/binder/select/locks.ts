@@ -152,6 +152,8 @@ function lockRelation(
  */
 function lockInside(b: BindContext, query: Query, lock: Lock, view: RelationRow | undefined): Query {
   if (query.command !== 'select') return query
+  // As in PostgreSQL, whose rewriter passes over it: no row of such a view is locked.
+  if (view !== undefined && query.setOperation !== undefined) return query
   const what = refusal(query)
   if (what !== undefined) throw cannot(b, lock, what)
   const relations = [...query.relations]
