@@ -1,5 +1,6 @@
 /** `replication lost` where the stores have collected the versions that it would like to read. */
-import { expect, test } from 'vitest'
+import { spawn } from 'node:child_process'
+import { expect, onTestFinished, test } from 'vitest'
 import { eachOnce, type LostRow, lostChanges, printLost } from '../../cluster-cli/replication/replication.ts'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer, waitForReplicas } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
@@ -133,4 +134,26 @@ test('what several nodes have lost is told once, in its order', () => {
     times.map((seconds) => ({ ...change, node, seconds, sql: `${seconds}` }))
   const told = eachOnce([of('a', 2, 3), of('b', 2, 3, 3, 4), of('c', 1)])
   expect(told.map(({ node, sql }) => node + sql)).toEqual(['c1', 'a2', 'b3', 'b3', 'b4'])
+})
+
+test('a program that stands in for the old primary says that something is lost', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--replication', 'async')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await ask(first, 'create table t (n int)')
+  await untilAnswer(second, 'table t', [])
+  await second.kill()
+  await ask(first, 'insert into t values (1)')
+  await first.kill()
+  await second.start()
+  await cli(second, 'replication', 'promote', '--force')
+  await untilAnswer(second, 'select pg_is_in_recovery()', [[false]])
+
+  const script = `import { Database } from '${new URL('../../server/library/alopex.ts', import.meta.url)}'
+    await Database.open(process.argv[1]); setInterval(() => {}, 1000)`
+  const program = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, first.folder])
+  onTestFinished(() => void program.kill('SIGKILL'))
+  let said = ''
+  program.stderr.on('data', (text) => (said += text))
+  await expect.poll(() => said).toContain('are lost: alopex-cli replication lost')
 })

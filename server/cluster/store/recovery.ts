@@ -188,8 +188,10 @@ export class Recovery {
 
   /** In the background: this node follows again. */
   tellLost(): void {
-    const { folder, name, log, openEngine } = this.#options
+    const { folder, name, log, openEngine, isProgram } = this.#options
     const { state, roster } = this.#parts
+    // A program shows nothing below errors.
+    const level = isProgram ? 'error' : 'warn'
     if (state.isClosing || state.isCopying) return
     this.reported = this.reported
       .then(async () => {
@@ -201,7 +203,8 @@ export class Recovery {
             engine.close(),
           )
           if (count === 0) log.info('nothing is lost that this node had answered as the primary')
-          else log.warn(`${count} changes that this node had made as the primary are lost: alopex-cli replication lost`)
+          else
+            log[level](`${count} changes that this node had made as the primary are lost: alopex-cli replication lost`)
         }
       })
       .catch((error: unknown) => log.error({ err: error }, 'could not find out what was lost'))
