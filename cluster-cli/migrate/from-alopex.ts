@@ -42,7 +42,10 @@ export class AlopexSource implements Source {
     const [isAble] = await column<boolean>(this.#client, "SELECT to_regproc('alopex_changes') IS NOT NULL")
     if (!isAble)
       throw new Error('the source is of an earlier release, which does not tell its changes: upgrade it first')
-    await this.now()
+    // Another replica passes this on.
+    const [isApart] = await column<boolean>(this.#client, 'SELECT pg_is_in_recovery(), alopex_changes_hold(NULL)')
+    if (isApart)
+      throw new Error('the source is a replica that passes no writes on, and cannot keep changes: name its primary')
   }
 
   gapIn(): undefined {

@@ -8,6 +8,7 @@
  */
 
 import { randomBytes } from 'node:crypto'
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isDeepStrictEqual } from 'node:util'
 import type pg from 'pg'
@@ -15,12 +16,15 @@ import { leavePeers } from '../../server/sync/apart.ts'
 import { Applier } from '../../server/transfer/changes/applier.ts'
 import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
 import { copyTable, type Sum, sumOf } from '../../server/transfer/changes/rows.ts'
+import { watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
 import { prepareExtensions } from '../../server/transfer/extensions.ts'
 import { nameOf } from '../../server/transfer/formats.ts'
 import { runAll } from '../../server/transfer/run-all.ts'
 import { withoutKnownSupports } from '../../server/transfer/supports.ts'
 import { mayHaveCommitted } from '../../server/transfer/unanswered.ts'
+import { MOVER } from '../../sql/session/settings/cluster.ts'
+import { opened } from '../replication/replication.ts'
 import { otherGenerated, otherOrder, sumAtTarget, takeTimeZone, withReason } from './computed.ts'
 import { type Connections, column, isPassing, withConnections } from './connections.ts'
 import {
@@ -47,6 +51,7 @@ const [WRITING, WANTED] = ['1634496368, 1', '1634496368, 2']
 const LOCK_MS = 5000
 /** While the source is closed, a session at the target may be in the way for so long. */
 const HELD_UP_MS = 10_000
+const TARGET_LOOK_MS = 3000
 /** How often definitions are compared where the source does not say that they have changed. */
 const COMPARE_MS = 5000
 /** Changes gather for so long at least: a commit of many costs the target less than many commits. */
@@ -123,9 +128,13 @@ export class Migration {
   /** Becomes the only one that writes to the target. `takesOver`: one that keeps it current is asked to end. */
   async claim(takesOver: boolean): Promise<void> {
     if (takesOver) await this.#to.query(`SELECT pg_advisory_lock(${WANTED})`)
-    const end = takesOver ? Number.POSITIVE_INFINITY : performance.now() + LOCK_MS
+    let end = performance.now() + LOCK_MS
     while (!(await column<boolean>(this.#to, `SELECT pg_try_advisory_lock(${WRITING})`))[0]) {
-      if (performance.now() > end) throw new Error('another migration into this database is running')
+      if (performance.now() > end) {
+        if (!takesOver) throw new Error('another migration into this database is running')
+        this.#route.say('waiting for the running --live to hand over: it is still copying, or its process is suspended')
+        end = Number.POSITIVE_INFINITY
+      }
       await sleep(PACE_MS)
     }
     this.#progress = await readProgress(this.#to)
@@ -373,11 +382,22 @@ export class Migration {
 
   /** Throws where the target is not the source's equal then. */
   async stopWrites(): Promise<void> {
+    await this.#watchTarget()
     await this.source.stopWrites()
     await this.#promptly(async () => {
       await this.catchUp()
       await this.#compareRest()
     })
+  }
+
+  /** While the source is closed, a target that answers nobody is not waited for. */
+  #watchTarget(): Promise<void> {
+    const connect = () => opened({ ...this.#route.to, application_name: MOVER, connectionTimeoutMillis: HELD_UP_MS })
+    const onSilence = (socket: Socket): void => {
+      this.#route.say('the target does not answer, and is given up')
+      socket.destroy()
+    }
+    return watchForSilence(this.#to, connect, { lookMs: TARGET_LOOK_MS, mustAnswer: true, onSilence })
   }
 
   async #promptly(work: () => Promise<void>): Promise<void> {

@@ -6,7 +6,7 @@ import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { readFrom } from '../../cluster-cli/migrate/connections.ts'
 import { migrate as migrateServer } from '../../cluster-cli/migrate/migrate.ts'
-import { LIMIT_MS, until } from '../support/cluster.ts'
+import { ask, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 import { cut, startProxy } from '../support/proxy.ts'
 import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -275,6 +275,38 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await reader.query('commit')
     expect((await migrate('held', '--switch').ended).code).toBe(0)
     expect(await run(target, 'held', 'table t')).toBe('1\n')
+  })
+
+  test.runIf(kind === 'alopex')('nor does a target that answers nobody', { timeout: LIMIT_MS }, async () => {
+    await make('frozen', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
+    await migrate('frozen', '--live').isCurrent()
+    const reader = await session(target, 'frozen')
+    await reader.query('begin; table t')
+    const switching = migrate('frozen', '--switch')
+    await untilWaiting(target)
+    process.kill(target.pid, 'SIGSTOP')
+    await switching.hasSaid('The source ')
+    process.kill(target.pid, 'SIGCONT')
+    expect((await switching.ended).said).toMatch(/the target does not answer.*takes writes again/s)
+    await run(source, 'frozen', 'insert into t values (1)')
+    await reader.query('commit')
+    expect((await migrate('frozen', '--switch').ended).code).toBe(0)
+    expect(await run(target, 'frozen', 'table t')).toBe('1\n')
+  })
+
+  test('a switch says that it waits for a suspended --live, and takes XML', { timeout: LIMIT_MS }, async () => {
+    await make(
+      'suspended',
+      `create table t (x xml); insert into t values (E'<?xml version="1.0"?>\\n\\n<a/>'), (E'\\n\\n<b/>'), (''), (null)`,
+    )
+    const live = migrate('suspended', '--live')
+    await live.isCurrent()
+    live.child.kill('SIGSTOP')
+    const switching = migrate('suspended', '--switch')
+    await switching.hasSaid('waiting for the running --live')
+    live.child.kill('SIGCONT')
+    expect(await switching.ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'suspended', 'select count(*), count(x) from t')).toBe('4|3\n')
   })
 
   test('a column that is replaced after the comparison stops the switch', { timeout: LIMIT_MS }, async () => {
@@ -649,3 +681,26 @@ test.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     ])
   },
 )
+
+test('a read replica is refused as the source of changes, before any copy', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('first', '--mode', 'primary')
+  await ask(primary, 'create table t (id int primary key)')
+  const replica = await start('second', '--mode', 'replica', ...following(primary))
+  const reading = await start('third', '--mode', 'read-replica', ...following(primary))
+  const target = await start('target')
+  const at = ({ port }: TestServer, database: string) => ({ host: '127.0.0.1', port, user: 'postgres', database })
+  const plan = {
+    goal: 'switch',
+    address: 'there',
+    isAnew: false,
+    signal: new AbortController().signal,
+    say() {},
+  } as const
+  const from = (server: TestServer) =>
+    migrateServer({ ...plan, from: at(server, 'postgres'), to: at(target, 'postgres') })
+  await untilAnswer(reading, 'table t', [])
+  await expect(from(reading)).rejects.toThrow('name its primary')
+  await from(replica)
+  expect(await ask(target, 'table t')).toEqual([])
+})

@@ -49,8 +49,13 @@ export interface Sum {
   readonly checksum: string | null
 }
 
+/** Each time that XML is printed it loses a line break at its beginning, or behind its declaration: so does a copy. */
+const xmlAsCopied = (name: string): string =>
+  `CASE WHEN ${quoted(name)} IS NOT NULL THEN ltrim(format('%s', ${quoted(name)}), chr(10)) END`
+
 export async function sumOf(client: pg.ClientBase, table: Table): Promise<Sum> {
-  const text = `convert_to(ROW(${table.columns.map(quoted).join(', ')})::text, 'UTF8')`
+  const cells = table.columns.map((name, place) => (table.types[place] === 'xml' ? xmlAsCopied : quoted)(name))
+  const text = `convert_to(ROW(${cells.join(', ')})::text, 'UTF8')`
   const { rows } = await client.query<Sum>(
     `SELECT count(*) AS rows, sum(('x' || left(md5(${text}), 15))::bit(60)::int8) AS checksum FROM ONLY ${nameOf(table)}`,
   )
