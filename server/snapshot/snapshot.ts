@@ -16,6 +16,7 @@ import { type Key, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { PREPARED, prefixSpan, VERSIONED_SPANS } from '../../storage/keys/map.ts'
 import { removalsOf } from '../../storage/kv/vacuum.ts'
 import { clockMark } from '../../storage/range/range.ts'
+import { TOKEN_SETTING } from '../auth/token.ts'
 import type { Config } from '../library/config.ts'
 import { Database } from '../library/database.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
@@ -97,13 +98,17 @@ async function keepOnly(folder: string, { database, tables }: SnapshotChoice): P
   }
 }
 
-/** Passwords, and settings, which may hold keys: all but those with which the viewer's own session may begin. */
+/** Passwords, tokens, and settings, which may hold keys: all but those with which the viewer's own session may begin. */
 async function forgetLogins(database: Database): Promise<void> {
   const statements = await database.query<{ text: string }>(
     `select format('alter role %I password null', rolname) as text from pg_authid where rolpassword is not null
      union all select format('alter role %I %s reset all', rolname, 'in database ' || quote_ident(datname))
      from pg_db_role_setting join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase
-     where not (rolsuper and rolcanlogin) or datname <> current_database()`,
+     where not (rolsuper and rolcanlogin) or datname <> current_database()
+     union all select format('alter role %I %s reset %s', rolname, 'in database ' || quote_ident(datname), quote_ident(split_part(setting, '=', 1)))
+     from pg_db_role_setting join pg_roles r on r.oid = setrole left join pg_database d on d.oid = setdatabase, unnest(setconfig) setting
+     where starts_with(lower(setting), $1)`,
+    [TOKEN_SETTING],
   )
   for (const { text } of statements) await database.execute(text)
 }

@@ -39,6 +39,7 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
   const db = await Database.open(Config.default().path(data).set('max_prepared_transactions', 5))
   await db.execute(`
     create role clerk password 'xyzzy-password';
+    alter role alopex set alopex_token.t1f3a9c07 = '{"sha256": "xyzzy-token"}';
     create table kept (id int primary key, name text);
     insert into kept values (1, 'xyzzy-deleted'), (2, 'shown');
     analyze kept;
