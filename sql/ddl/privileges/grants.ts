@@ -174,7 +174,7 @@ function change(
   const before = acl
   for (const grantee of grantees) {
     if (node.is_grant === true && node.grant_option === true && grantor !== target.owner)
-      refuseCircle(ddl, target.owner, [...acl, ...(whole?.acl ?? [])], grantee, grantor, usable)
+      refuseCircle(ddl, target.owner, acl, grantee, grantor, usable)
     if (node.is_grant === true) acl = grantAcl(acl, grantee, grantor, usable, node.grant_option === true)
     else
       acl = revoke(
