@@ -267,6 +267,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly #sizes = new Map<Oid, CountedSizes>()
   readonly #counters = new Map<Oid, Counters>()
   readonly notified = { bytes: 0 }
+  readonly sharedResets = new Map<string, number>()
   readonly #autoanalyze: Autoanalyze | undefined
   #nextPid = FIRST_PID
   #closing = false

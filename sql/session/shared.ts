@@ -48,6 +48,8 @@ export interface SharedBy<Session> {
   readonly statements: StatementStatistics
   /** Of the notifications that were committed since the start, or since `resetAt`. */
   readonly notified: { bytes: number; resetAt?: number }
+  /** When pg_stat_reset_shared was last called, by its target. */
+  readonly sharedResets: Map<string, number>
   readonly backups: Backups
   readonly prepared: PreparedTransactions
   /** undefined: its settings are those that it was opened with. */

@@ -199,6 +199,11 @@ const STATEMENT_FUNCTIONS: FunctionTable = {
   ),
 }
 
+const SHARED_STATISTICS = ['archiver', 'bgwriter', 'wal']
+/** They count nothing here, but monitors read their time into a field that cannot be null. */
+const sharedResetAt = ({ server }: Backend, target: string): number =>
+  server.sharedResets.get(target) ?? server.startedAt
+
 export const STATISTICS_FUNCTIONS: FunctionTable = {
   ...RELATION_FUNCTIONS,
   ...DATABASE_FUNCTIONS,
@@ -208,7 +213,7 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
     'pg_stat_get_bgwriter_',
     'buf_written_checkpoints buf_written_clean maxwritten_clean requested_checkpoints timed_checkpoints',
   ),
-  ...named(never, 'pg_stat_get_bgwriter_', 'stat_reset_time'),
+  pg_stat_get_bgwriter_stat_reset_time: ofSession((session) => sharedResetAt(session, 'bgwriter')),
   ...named(
     zero,
     'pg_stat_get_',
@@ -219,14 +224,32 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
   pg_stat_get_function_self_time: ofFunction((counts) => counts.selfMs),
   ...named(never, 'pg_stat_get_xact_function_', 'calls self_time total_time'),
   pg_stat_have_stats: scalar(() => false),
-  ...rowOfSession('pg_stat_get_archiver', () => [0, null, null, 0, null, null, null]),
-  ...rowOfSession('pg_stat_get_wal', () => [0, 0, new Numeric(0n, 0), 0, 0, 0, 0, 0, null]),
+  ...rowOfSession('pg_stat_get_archiver', (session) => [
+    0,
+    null,
+    null,
+    0,
+    null,
+    null,
+    sharedResetAt(session, 'archiver'),
+  ]),
+  ...rowOfSession('pg_stat_get_wal', (session) => [
+    0,
+    0,
+    new Numeric(0n, 0),
+    0,
+    0,
+    0,
+    0,
+    0,
+    sharedResetAt(session, 'wal'),
+  ]),
   ...rowOfSession('pg_stat_get_wal_receiver', () => none(15)),
   ...rowsOfSession('pg_stat_get_slru', (session) =>
     SMALL_CACHES.map((name) => {
-      if (name !== 'Notify') return [name, 0, 0, 0, 0, 0, 0, 0, null]
+      if (name !== 'Notify') return [name, 0, 0, 0, 0, 0, 0, 0, session.server.startedAt]
       const blocks = Math.ceil(session.statistics.notifiedBytes() / BLOCK_BYTES)
-      return [name, blocks, 0, 0, 0, 0, 0, 0, session.server.notified.resetAt ?? null]
+      return [name, blocks, 0, 0, 0, 0, 0, 0, session.server.notified.resetAt ?? session.server.startedAt]
     }),
   ),
   pg_stat_reset_slru: ofSession((session, name: string | null) => {
@@ -258,7 +281,11 @@ export const STATISTICS_FUNCTIONS: FunctionTable = {
     session.statistics.clear()
     return ''
   }),
-  ...named(done, 'pg_stat_', 'force_next_flush reset_shared reset_replication_slot reset_subscription_stats'),
+  pg_stat_reset_shared: ofSession((session, target: string) => {
+    if (SHARED_STATISTICS.includes(target)) session.server.sharedResets.set(target, clockMicros())
+    return ''
+  }),
+  ...named(done, 'pg_stat_', 'force_next_flush reset_replication_slot reset_subscription_stats'),
   ...rowsOfSession('pg_get_shmem_allocations', () => []),
   ...rowsOfSession('pg_hba_file_rules', () => []),
   ...rowsOfSession('pg_ident_file_mappings', () => []),
