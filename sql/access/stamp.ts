@@ -18,6 +18,7 @@ import type { ByteWriter } from '../types/type.ts'
 import { clusteredIndex, rowPrefix } from './keys.ts'
 import { layoutOf, type RowLayout, rowEnd } from './row.ts'
 import { nextClockNumber } from './row-numbers.ts'
+import { seenCtids } from './seen-ctids.ts'
 
 const XMIN_BYTES = 4
 const CTID_BYTES = 6
@@ -59,12 +60,19 @@ export class Stamps {
     return this.#ctidOf(key) ?? folded(hashOf(key))
   }
 
+  /** The ctid, for a reader that may come back with it. */
+  ctidFor(txn: Txn, key: Key, buffer: Buffer, start: number, end: number): number {
+    const ctid = this.column(CTID, key, buffer, start, end)
+    if (ctid >= SMALL_KEYS && !this.#isNumbered) seenCtids(txn).add(ctid, key)
+    return ctid
+  }
+
   /** All of VERSION_COLUMNS. */
   columns(key: string, buffer: Buffer, start: number, end: number): number[] {
     return VERSION_COLUMNS.map(({ number }) => this.column(number, key, buffer, start, end))
   }
 
-  /** All keys that rows with these ctids can have, in order; undefined when one was drawn, and only a scan finds it. */
+  /** All keys that rows with these ctids can have, in order; undefined when only a scan finds one. */
   keysOf(ctids: Iterable<number>, txn: Txn): Key[] | undefined {
     const keys: Key[] = []
     for (const ctid of ctids) {
@@ -73,8 +81,11 @@ export class Stamps {
         // One for each round of the clock so far; numbers may be a little ahead of it.
         for (let number = ctid - SMALL_KEYS; number < txn.snapshot + FOLDED; number += FOLDED)
           keys.push(int64Key(this.#prefix, number))
-      } else if (ctid >= SMALL_KEYS) return undefined
-      else keys.push(int64Key(this.#prefix, ctid), int32Key(this.#prefix, ctid | 0))
+      } else if (ctid >= SMALL_KEYS) {
+        const seen = seenCtids(txn).keyOf(ctid)
+        if (seen?.startsWith(this.#prefix) !== true) return undefined
+        keys.push(seen)
+      } else keys.push(int64Key(this.#prefix, ctid), int32Key(this.#prefix, ctid | 0))
     }
     return [...new Set(keys)].sort()
   }

@@ -31,7 +31,7 @@ import {
   viewOf,
 } from '../../access/row.ts'
 import { Stamps } from '../../access/stamp.ts'
-import { isVersionColumn } from '../../catalog/builtin/system-columns.ts'
+import { CTID, isVersionColumn } from '../../catalog/builtin/system-columns.ts'
 import type { RelationRow } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Plan } from '../../plan/plan.ts'
@@ -233,6 +233,8 @@ export class ScanSource {
       column: (i) => {
         const attribute = plan.wanted[i]
         if (attribute === undefined) return keySource
+        if (attribute === CTID)
+          return `${bind(new Stamps(table, this.#env.catalog))}.ctidFor(x.txn, ${keySource}, b, at, next)`
         if (isVersionColumn(attribute))
           return `${bind(new Stamps(table, this.#env.catalog))}.column(${attribute}, ${keySource}, b, at, next)`
         return attribute === TABLE_OID ? String(table.oid) : columnSource(layout, attribute, bind)
