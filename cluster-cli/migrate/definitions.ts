@@ -139,6 +139,14 @@ export function databaseRights(client: pg.ClientBase, name: string, newName: str
   return column(client, text, [name, newName])
 }
 
+/** Of the session's database: what each role may do there. A superuser may do all anyway. */
+export function rightsOnDatabase(client: pg.ClientBase): Promise<string[]> {
+  const text = `SELECT DISTINCT format('%s %s', ${GRANTEE}, privilege_type) COLLATE "C"
+    FROM pg_database, aclexplode(coalesce(datacl, acldefault('d', datdba)))
+    WHERE datname = current_database() AND grantee NOT IN (SELECT oid FROM pg_roles WHERE rolsuper) ORDER BY 1`
+  return column(client, text)
+}
+
 /** Partitioned ones too. */
 export const tableNames = (client: pg.ClientBase): Promise<string[]> =>
   column(client, `SELECT ${NAME} FROM ${RELATIONS} AND relkind IN ('r', 'p') ORDER BY c.oid`)

@@ -20,6 +20,8 @@ async function found(client: pg.ClientBase, kinds: Readonly<Record<string, strin
 }
 
 const made = (catalog: string): string => `${catalog} o WHERE o.oid >= 16384 AND ${NOT_OF_EXTENSION(catalog, 'o.oid')}`
+const putInto = (schema: string): string =>
+  `pg_class WHERE oid >= 16384 AND relkind = 'r' AND relnamespace = to_regnamespace('${schema}')`
 const COLUMNS = `pg_attribute, ${RELATIONS} AND attrelid = c.oid AND attnum > 0 AND NOT attisdropped`
 /** Those of PostgreSQL and of extensions are for its own roles, and for everybody. */
 const grantedIn = (catalog: string, acl: string): string =>
@@ -28,7 +30,8 @@ const grantedIn = (catalog: string, acl: string): string =>
 /** `by`: the catalogs of what is carried, and takes along what it uses. */
 const notCarried = (by: string) => ({
   'large objects': 'pg_largeobject_metadata',
-  'tables that were put into pg_catalog': `pg_class WHERE oid >= 16384 AND relkind = 'r' AND relnamespace = 'pg_catalog'::regnamespace`,
+  'tables that were put into pg_catalog': putInto('pg_catalog'),
+  'tables that were put into information_schema': putInto('information_schema'),
   'foreign tables': `${RELATIONS} AND relkind = 'f'`,
   'foreign servers and wrappers': `pg_foreign_server UNION ALL SELECT FROM ${made('pg_foreign_data_wrapper')}`,
   rules: `${made('pg_rewrite')} AND rulename <> '_RETURN'`,

@@ -35,6 +35,7 @@ import {
   isForTheEnd,
   readDefinitions,
   refreshViews,
+  rightsOnDatabase,
   schemaNames,
   viewMarks,
 } from './definitions.ts'
@@ -244,6 +245,8 @@ export class Migration {
     if (left.length > 0) this.#route.say(`not carried over: ${left.join(', ')}`)
     const order = await otherOrder(this.#from, this.#to)
     if (order !== undefined) this.#route.say(order)
+    if (!isDeepStrictEqual(await rightsOnDatabase(this.#from), await rightsOnDatabase(this.#to)))
+      this.#route.say('the owner of the database, or the rights on it, are others at the target: compare \\l on both')
   }
 
   /** Ends the target's open transaction. */

@@ -18,9 +18,12 @@ test('comments that stay behind, and roles that may do more', { timeout: LIMIT_M
   }
   for (const name of ['plain', 'shop']) await ask(source, `create database ${name}`)
   await ask(source, "comment on database shop is 'ours'")
-  expect(await said('plain')).not.toMatch(/comments|superusers/)
+  expect(await said('plain')).not.toMatch(/comments|superusers|rights on it|information_schema/)
   await ask(source, 'create role boss')
   const ofShop = await said('shop')
   expect(ofShop).toContain('comments on the database or on roles')
   expect(ofShop).toContain('superusers at the target, but not at the source: boss')
+  for (const server of [source, target]) await ask(server, 'create database closed')
+  await ask(source, 'revoke connect on database closed from public')
+  expect(await said('closed')).toContain('the rights on it, are others at the target')
 })
