@@ -13,11 +13,20 @@ import type { Execution, Operator, Steps } from './operator.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
 import { areAsSeen, seenOf, surroundingsOf } from './surroundings.ts'
 
+/** A row that is looked up costs more than this; one of a cross join, which may have very many, less. */
+const COSTLY_ROW = 0.2
+
+const looksUp = (plan: Plan): boolean =>
+  plan.kind === 'project' || plan.kind === 'filter'
+    ? looksUp(plan.input)
+    : plan.kind === 'nested-loop' && plan.estimate.totalCost > COSTLY_ROW * plan.estimate.rows
+
 /** Whether making its rows takes much longer than copying them. */
-export const isWorthKeeping = (plan: Plan, { catalog }: CompileEnv): boolean =>
+export const isWorthKeeping = (plan: Plan, { catalog, isObserved }: CompileEnv): boolean =>
   plan.kind === 'aggregate' ||
   plan.kind === 'sort' ||
   plan.kind === 'set-op' ||
+  (isObserved !== true && looksUp(plan)) ||
   (plan.kind === 'function-scan' && expressionsOf(plan).some((e) => mayStop(e, catalog)))
 
 /** Whether it runs again, and its first rows would do. A function in FROM is not called again even if it is volatile, as in PostgreSQL. */
