@@ -116,3 +116,21 @@ test.each(['off', 'on'])(
     }
   },
 )
+
+test('also when it has only the tag of a COMMIT', { timeout: LIMIT_MS }, async () => {
+  const { replica } = await pair()
+  const [writer, reader] = [await connect(replica), await connect(replica)]
+  for (let n = 1; n <= 20; n++) {
+    const begun = performance.now()
+    const seen = new Promise<number>((resolve) => {
+      writer.connection.on('commandComplete', function hear({ text }) {
+        if (text !== 'COMMIT') return
+        writer.connection.off('commandComplete', hear)
+        resolve(reader.query('table t').then(({ rows }) => rows[0].n))
+      })
+    })
+    const tail = "select repeat('x', 1000) from generate_series(1, 300); select pg_sleep(0.05)"
+    await writer.query(`begin; update t set n = ${n}; commit; ${tail}`)
+    if ((await seen) !== n) expect(performance.now() - begun).toBeGreaterThan(1000)
+  }
+})

@@ -16,6 +16,7 @@ export class AnsweredCommits {
   #awaited = 0
   /** One that did not come in time: nobody waits again before it is here. */
   #overdue = 0
+  #answers = 0
 
   constructor(kv: Pick<Kv, 'now'>, tellThreads: (awaited: number) => void) {
     this.#kv = kv
@@ -24,6 +25,7 @@ export class AnsweredCommits {
 
   /** Before the client hears of it. */
   add(at: number): void {
+    this.#answers++
     if (at > this.#awaited && this.#kv.now() >= this.#overdue) this.#await(at)
   }
 
@@ -33,16 +35,20 @@ export class AnsweredCommits {
 
   /** Never rejects. */
   async untilHere(cluster: Pick<Cluster, 'catchUp'>): Promise<void> {
-    const awaited = this.#awaited
+    const [awaited, answers] = [this.#awaited, this.#answers]
     const timer = new AbortController()
-    await Promise.race([
-      cluster.catchUp().catch(() => {}), // the commit is missing then
-      sleep(PATIENCE_MS, undefined, { signal: timer.signal }),
+    const hasCaughtUp = await Promise.race([
+      cluster.catchUp().then(
+        () => true,
+        () => false,
+      ),
+      sleep(PATIENCE_MS, false, { signal: timer.signal }),
     ])
     timer.abort()
     if (this.#kv.now() >= awaited) return
-    this.#overdue = awaited
-    this.#await(0)
+    if (!hasCaughtUp) this.#overdue = awaited
+    // What the primary does not have has failed, or was lost with its predecessor.
+    if (!hasCaughtUp || this.#answers === answers) this.#await(0)
   }
 
   #await(at: number): void {

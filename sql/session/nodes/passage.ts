@@ -347,8 +347,8 @@ export class Passage {
   }
 
   /** The primary has named a commit: the other sessions here are to see it too. */
-  heardToken(token: string): void {
-    if (!this.isOfPrimary && this.#cluster.distribution === undefined) this.#host.server.answered.add(Number(token))
+  answered(at: number): void {
+    if (!this.isOfPrimary && this.#cluster.distribution === undefined) this.#host.server.answered.add(at)
   }
 
   /** What the session reads next has to show it. */
