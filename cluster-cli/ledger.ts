@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type pg from 'pg'
+import { BEHIND, hasCaughtUp } from './replication/catch-up.ts'
 import { connected } from './replication/replication.ts'
 
 const PAGE = 200
@@ -22,6 +23,7 @@ interface LedgerRow {
 /** `known`: a chain that was cut short, or written anew, is whole in itself, but does not have this hash. Throws where it is broken. */
 export const verifyLedger = (connection: pg.ClientConfig, known: string | undefined): Promise<string> =>
   connected(connection, async (client) => {
+    const isCurrent = await hasCaughtUp(client)
     await client.query('begin read only')
     await client.query('declare chain cursor for select * from alopex.ledger order by seq')
     let tip = '0'.repeat(64)
@@ -38,8 +40,9 @@ export const verifyLedger = (connection: pg.ClientConfig, known: string | undefi
       }
       isOver = rows.length < PAGE
     }
+    if (!isKnown && !isCurrent) throw new Error(`the hash ${known} may be that of a later record: ${BEHIND}`)
     if (!isKnown) throw new Error(`the ledger is broken: none of its ${count} records has the hash ${known}`)
-    return `the ledger is whole: ${count} ${count === 1 ? 'record' : 'records'}, tip ${tip}`
+    return `the ledger is whole: ${count} ${count === 1 ? 'record' : 'records'}, tip ${tip}${isCurrent ? '' : `. There may be more: ${BEHIND}`}`
   })
 
 function hashOf({ previous_hash, seq, at_ms, flags, key, undoes, payload }: LedgerRow): string {

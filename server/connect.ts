@@ -8,6 +8,9 @@ import { ConfigError } from './config/config.ts'
 import { guarded } from './driver-guard.ts'
 import { lacksTls, tlsOf } from './foreign-link.ts'
 
+/** Without a limit on connecting, a server's silence is told after so long. */
+const SILENT_MS = 15_000
+
 /** By sslmode: whether its tries have TLS. */
 const TRIES = new Map<string, readonly [boolean, boolean?]>([
   ['disable', [false]],
@@ -81,6 +84,13 @@ async function connected(config: pg.ClientConfig): Promise<pg.Client> {
   // A machine that has lost its power closes no connection: an answer would be awaited for ever.
   const client = new pg.Client({ keepAlive: true, keepAliveInitialDelayMillis: 10_000, ...config })
   client.on('error', () => {})
-  await guarded(client).connect()
+  const warning = `warning: ${client.host}:${client.port} does not answer. Still waiting; Ctrl+C ends it\n`
+  const timer =
+    config.connectionTimeoutMillis === undefined
+      ? setTimeout(() => process.stderr.write(warning), SILENT_MS)
+      : undefined
+  await guarded(client)
+    .connect()
+    .finally(() => clearTimeout(timer))
   return client
 }

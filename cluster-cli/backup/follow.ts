@@ -41,7 +41,9 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
   let wasThere = false
   /** Where a replica has said that the primary is: for the next try alone. */
   let primary: pg.ClientConfig | undefined
-  for (let isAway = false; ; ) {
+  /** Why it waits: each reason is said once in a break. */
+  const told = new Set<string>()
+  for (;;) {
     const config = {
       ...connection,
       ...primary,
@@ -60,7 +62,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       wasThere = true
       await watchForSilence(client, () => connectTo(config), { mustAnswer: true })
       await followAlone(archive, client, (line) => {
-        isAway = false
+        told.clear()
         say(line)
       })
     } catch (thrown) {
@@ -69,9 +71,14 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       wasThere ||= error instanceof pg.DatabaseError
       if (!isReplica && (!wasThere || !isPassing(error))) throw error
       if (isReplica && client !== undefined) primary = await primaryOf(client)
-      if (!isAway)
+      const reason = isReplica ? 'replica' : 'away'
+      if (!told.has(reason))
         say(isReplica ? 'that is a replica: going to its primary' : `waiting for the server: ${explained(error)}`)
-      isAway = true
+      told.add(reason)
+      if (isReplica && primary === undefined && !told.has('leaderless')) {
+        say('waiting for the cluster: it has no primary')
+        told.add('leaderless')
+      }
     } finally {
       await client?.end().catch(() => {}) // it may have broken
     }

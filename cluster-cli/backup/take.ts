@@ -9,6 +9,7 @@ import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { warnOfSilence } from '../../server/transfer/changes/silence.ts'
 import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
+import { hasCaughtUp } from '../replication/catch-up.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
 import { readSources } from './sources.ts'
 
@@ -113,18 +114,6 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
     bytes: files.reduce((sum, file) => sum + file.bytes, 0),
     copiedBytes,
     mayLackCommits,
-  }
-}
-
-/** A replica gets all that was committed until now. False: it reaches no primary, or has no room; it may still be the last copy that there is. */
-async function hasCaughtUp(client: pg.Client): Promise<boolean> {
-  try {
-    await client.query('set local alopex.max_staleness = 0; select 1')
-    return true
-  } catch (error) {
-    if (error instanceof pg.DatabaseError && /^(?:57P03|53|58)/.test(error.code ?? '') && error.severity !== 'FATAL')
-      return false
-    throw error
   }
 }
 

@@ -57,10 +57,12 @@ export async function* check(
     }
 }
 
-/** The one that was asked, where it is on its own. */
+/** Those that take writes; the one that was asked, where it is on its own. */
 async function nodesOf(connection: pg.ClientConfig): Promise<readonly pg.ClientConfig[]> {
   const { rows } = await connected(connection, (client) =>
-    client.query<{ address: string }>("select address from pg_catalog.alopex_nodes where role <> 'witness'"),
+    client.query<{ address: string }>(
+      "select address from pg_catalog.alopex_nodes where role in ('primary', 'replica')",
+    ),
   )
   const places = rows.length === 0 ? [{}] : rows.map(({ address }) => addressOf(address))
   return places.map((place) => ({ ...connection, ...LIMITS, ...place }))

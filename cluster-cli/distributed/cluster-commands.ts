@@ -192,7 +192,9 @@ function addTasks(program: Command): void {
       say(await insisting(options, 'postgres', (at) => connected(at, (client) => moveRange(client, range, nodes))))
     })
   asking('drain', 'postgres')
-    .description('Moves all ranges off a node, and waits for that. It stays a member, and takes none.')
+    .description(
+      'Moves off a node all ranges that others can take, and waits for that. It stays a member, and takes none.',
+    )
     .argument('<node>', 'its name')
     .option('--undo', 'let it take ranges again')
     .action(async (name: string, options: Place & { readonly undo?: true }) => {

@@ -61,7 +61,9 @@ export async function moveRange(client: pg.Client, range: number, nodes: readonl
   const [to, type] = nodes.length === 1 ? [nodes[0], 'text'] : [nodes, 'text[]']
   await client.query(`select pg_catalog.alopex_move($1::int8, $2::${type})`, [range, to])
   const { leader, members } = (await readRanges(client)).find((each) => each.range === range)!
-  return `range ${range} is on ${members.join(', ')}, and ${leader} leads it`
+  const where = `range ${range} is on ${members.join(', ')}, and ${leader} leads it`
+  if (leader !== nodes[0]) throw new Error(`${nodes[0]} has not taken the lead: ${where}`)
+  return where
 }
 
 export async function undrain(client: pg.Client, name: string): Promise<string> {

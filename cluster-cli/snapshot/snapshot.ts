@@ -15,6 +15,7 @@ import { withProgress } from '../../server/transfer/progress.ts'
 import { Archive, BackupError } from '../backup/archive.ts'
 import { restoreBackup } from '../backup/restore.ts'
 import { takeBackup, takeFrom } from '../backup/take.ts'
+import { BEHIND } from '../replication/catch-up.ts'
 
 export interface SnapshotRequest {
   readonly out: string
@@ -35,9 +36,7 @@ export async function createSnapshot({
     const archive = new Archive(join(folder, 'backup'))
     if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
     else if ((await withProgress((progress) => takeBackup(archive, from, progress))).mayLackCommits)
-      process.stderr.write(
-        'alopex-cli: the snapshot may lack commits: this replica could not catch up with its primary\n',
-      )
+      process.stderr.write(`alopex-cli: the snapshot may lack commits: ${BEHIND}\n`)
     await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
     await rm(archive.folder, { recursive: true })
     const made = await withProgress((progress) =>

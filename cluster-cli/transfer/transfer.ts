@@ -57,6 +57,7 @@ export function addTransfer(
     .addOption(new Option('--format <format>', 'whatever the name ends in').choices(['parquet', 'csv', 'jsonl']))
     .action(async ({ from, to, format, table, ...server }: Exporting) => {
       const { exportTables, leftByExport, progress, requireStore, untilHeld, withClient } = await load()
+      const { BEHIND, hasCaughtUp } = await import('../replication/catch-up.ts')
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
       const { tables, rows, left, unreadSequences, invalidIndexes, required, isUnsteady } = await withClient(
@@ -65,6 +66,10 @@ export function addTransfer(
           ...(await untilHeld(client, () => exportTables(client, options, progress))),
           left: table === undefined ? await leftByExport(client) : [],
         }),
+        async (client) => {
+          if (from === undefined && !(await hasCaughtUp(client)))
+            process.stderr.write(`warning: the export may lack commits: ${BEHIND}\n`)
+        },
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)

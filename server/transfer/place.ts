@@ -24,9 +24,16 @@ export function requireStore(folder: string): void {
 }
 
 /** What the server says against it is for the user. */
-export async function withClient<T>(where: Where, work: (client: pg.ClientBase) => Promise<T>): Promise<T> {
+export async function withClient<T>(
+  where: Where,
+  work: (client: pg.ClientBase) => Promise<T>,
+  beforeTransaction?: (client: pg.ClientBase) => Promise<void>,
+): Promise<T> {
   try {
-    return await connected(where, work)
+    return await reached(where, async (client) => {
+      await beforeTransaction?.(client)
+      return await inTransaction(client, work)
+    })
   } catch (error) {
     throw forUser(error)
   }

@@ -44,7 +44,7 @@ export function warnOfSilence(client: pg.Client, config: pg.ClientConfig, lookMs
   const connect = () => connectTo({ ...config, database: client.database, connectionTimeoutMillis: LOOK_MS })
   const warning =
     'warning: no answer comes, and the server shows no work for this command: the connection may be lost. Still waiting; Ctrl+C ends it\n'
-  return watchForSilence(client, connect, { lookMs, onSilence: () => process.stderr.write(warning) })
+  return watchForSilence(client, connect, { lookMs, mustAnswer: true, onSilence: () => process.stderr.write(warning) })
 }
 
 async function watch(
