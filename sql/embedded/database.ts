@@ -44,7 +44,6 @@ import { registerControl, setByName } from '../session/control.ts'
 import { activityOf, obey } from '../session/functions/activity-functions.ts'
 import { installSessionFunctions } from '../session/functions/functions.ts'
 import { giveIdentifier } from '../session/functions/store-functions.ts'
-import { AnsweredCommits } from '../session/nodes/answered.ts'
 import {
   type Activity,
   alone,
@@ -241,7 +240,6 @@ class Node implements EmbeddedDatabase, Server {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young = new YoungIndexes()
-  readonly answered: AnsweredCommits
   readonly threads: Threads | undefined
   readonly lender: Lending | undefined
   reloadedAt: number | undefined
@@ -290,7 +288,6 @@ class Node implements EmbeddedDatabase, Server {
     this.lender =
       this.threads &&
       new Lending(this.threads, kv, catalogs, () => (isOfReplica ? undefined : this.cluster?.leadsForMs))
-    this.answered = new AnsweredCommits(kv, (at) => this.lender?.await(at))
     this.cluster = options.cluster
     this.steering = options.steering
     this.isSnapshot = options.readOnly === true

@@ -82,8 +82,6 @@ export class StandIn implements Asker {
   readonly #mirrors: Mirrors
   readonly #terms: Terms
   readonly #gate: Gate
-  /** A replica lacks what the client may know of: its session can wait for that. */
-  #isBehind = false
   readonly #attempt: Attempt
   readonly #catalog: Catalog
   readonly #times: { transactionStart: number; statementStart: number }
@@ -171,12 +169,11 @@ export class StandIn implements Asker {
   }
 
   get isRecalled(): boolean {
-    return this.#isBehind || this.#gate.epoch !== this.#terms.epoch || !this.#gate.isOpen
+    return this.#gate.epoch !== this.#terms.epoch || !this.#gate.isOpen
   }
 
   begin(): void {
     this.#mirrors.asker = this
-    this.#isBehind ||= !this.#gate.untilAwaited()
     const snapshot = this.#gate.enter(this.#terms.thread)
     if (snapshot !== this.#txn.snapshot) this.#txn.reader = this.#mirrors.host.readerAt(snapshot, false)
     this.#began = performance.now()

@@ -13,7 +13,6 @@ import type { TriggerEvent } from '../types/trigger.ts'
 import type { Row, Value } from '../types/value.ts'
 import type { VectorIndexes } from '../vector/vector-index.ts'
 import type { Backups } from './backups.ts'
-import type { AnsweredCommits } from './nodes/answered.ts'
 import type { Cluster, Steering } from './nodes/cluster.ts'
 import type { PreparedTransactions } from './prepared-transactions.ts'
 import type { Lendable } from './session.ts'
@@ -39,7 +38,6 @@ export interface SharedBy<Session> {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young: YoungIndexes
-  readonly answered: AnsweredCommits
   /** undefined: there is only this one. */
   readonly threads: Threads | undefined
   readonly lender: Lender<Session> | undefined

@@ -7,8 +7,7 @@ import type { Passage } from '../../../sql/session/nodes/passage.ts'
 import type { Reach } from '../../../sql/session/nodes/reach.ts'
 import { SIGNATURE } from '../../../sql/session/nodes/signature.ts'
 import type { MaybePromise, Signature } from '../../../sql/session/session.ts'
-import { SESSION_TOKEN } from '../../../sql/session/settings/cluster.ts'
-import { askOutcome, COMMITTING, readCommit } from '../../../sql/session/sqlstate-of.ts'
+import { askOutcome, COMMITTING } from '../../../sql/session/sqlstate-of.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { BIND, CLOSE, PARSE, QUERY, SYNC, TERMINATE } from '../frontend.ts'
 import { errorResponse, readyForQuery } from '../messages.ts'
@@ -18,7 +17,6 @@ import { Doubts } from './doubts.ts'
 import {
   BIND_COMPLETE,
   CLOSE_COMPLETE,
-  COMMAND_COMPLETE,
   COPY_IN,
   chooses,
   ERROR,
@@ -211,9 +209,6 @@ export class Conversation {
       if (type === BIND_COMPLETE) return false
     }
     this.#doubts.hear(bytes, at, end)
-    // A client may act on the tag of its COMMIT, long before the token comes.
-    if (type === COMMAND_COMPLETE && this.#committing !== undefined)
-      this.#passage.answered(readCommit(this.#committing)!.at)
     if (type === READY) return this.#ready(bytes[end - 1] !== IDLE)
     if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#doubts.completed()
     if (type === PARAMETER_STATUS) return this.#parameter(bytes.toString('utf8', at + HEADER, end - 1))
@@ -250,7 +245,6 @@ export class Conversation {
     if (name === 'client_encoding') this.#host.encodingChanged(value!)
     if (name === LEFTOVERS) this.isForGood = this.hasStateThere = true
     if (name === COMMITTING) this.#committing = value
-    if (name === SESSION_TOKEN) this.#passage.answered(Number(value))
     if (name === SIGNATURE) this.#doubts.learn(JSON.parse(value!) as Signature)
     if (name === EMPTY_SETTING) this.there.declareSetting(value!)
     return name !== LEFTOVERS && name !== EMPTY_SETTING && name !== COMMITTING && name !== SIGNATURE

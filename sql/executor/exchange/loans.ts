@@ -179,13 +179,8 @@ const CLOCK = 2
 /** Nanoseconds of the steady clock, 0 for ever; and milliseconds of the wall's. */
 const UNTIL_STEADY = 3
 const UNTIL_WALL = 4
-/** On a replica: a commit that a client has been told of (session/nodes/answered.ts). */
-const AWAITED = 5
-/** A thread waits for it so often, and so long each time. */
-const AWAIT_TURNS = 30
-const AWAIT_TURN_MS = 0.1
 /** Each thread has two words from here on: the snapshot that it reads at, and that of its oldest draft under way. */
-const THREADS = AWAITED + 1
+const THREADS = UNTIL_WALL + 1
 const reading = (thread: number): number => THREADS + 2 * (thread - 1)
 
 /**
@@ -236,20 +231,6 @@ export class Gate {
   }
   get clock(): number {
     return Number(Atomics.load(this.#words, CLOCK))
-  }
-
-  await(at: number): void {
-    Atomics.store(this.#words, AWAITED, BigInt(at))
-  }
-  /** Blocks the thread for a moment. False: the commit has not come. */
-  untilAwaited(): boolean {
-    const awaited = Atomics.load(this.#words, AWAITED)
-    for (let turn = 0; turn < AWAIT_TURNS; turn++) {
-      const visible = Atomics.load(this.#words, VISIBLE)
-      if (visible >= awaited) return true
-      Atomics.wait(this.#words, VISIBLE, visible, AWAIT_TURN_MS)
-    }
-    return false
   }
 
   enter(thread: number): Timestamp {

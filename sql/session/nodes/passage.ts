@@ -23,7 +23,6 @@ import type { MaybePromise } from '../session.ts'
 import { settingDefinition } from '../settings/definitions.ts'
 import type { SettingChange } from '../settings/settings.ts'
 import type { Strings } from '../strings.ts'
-import type { AnsweredCommits } from './answered.ts'
 import { literal } from './ascii.ts'
 import type { Caller, Cluster, Line } from './cluster.ts'
 import { type Block, canMove, setting, statementsOf } from './moving-block.ts'
@@ -52,7 +51,7 @@ interface PassageHost extends Block {
   /** 0 as long as the session has made no temporary object. */
   readonly tempNamespace: Oid
   readonly catalog: Catalog
-  readonly server: { readonly catalogs: { catalog(database: Oid): Catalog }; readonly answered: AnsweredCommits }
+  readonly server: { readonly catalogs: { catalog(database: Oid): Catalog } }
   readonly allowedRoles: ReadonlyMap<string, Oid>
   readonly strings: Strings
   readonly identity: {
@@ -346,11 +345,6 @@ export class Passage {
     this.heardOfCommit()
   }
 
-  /** The primary has named a commit: the other sessions here are to see it too. */
-  answered(at: number): void {
-    if (!this.isOfPrimary && this.#cluster.distribution === undefined) this.#host.server.answered.add(at)
-  }
-
   /** What the session reads next has to show it. */
   heardOfCommit(): void {
     this.#toldAt = this.#cluster.toldAt = performance.now()
@@ -376,9 +370,7 @@ export class Passage {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined) return undefined
     const oldest = (this.#refreshedFor = this.#stalenessMs)
     const isFresh = !this.#isBehind && (oldest < 0 || performance.now() - this.#cluster.caughtUpAt < oldest)
-    if (!isFresh) return this.#waitFor(this.#cluster.catchUp())
-    const { answered } = this.#host.server
-    return answered.areHere ? undefined : this.#waitFor(answered.untilHere(this.#cluster))
+    return isFresh ? undefined : this.#catchUp()
   }
 
   /** Between the statements of one message, which may have asked for more. */
@@ -396,7 +388,7 @@ export class Passage {
   }
 
   /** It may take as long as applying a large commit does; a cancel and statement_timeout end it. */
-  async #waitFor(caughtUp: Promise<void>): Promise<void> {
+  async #catchUp(): Promise<void> {
     const timeoutMs = this.#host.settings.quick.statementTimeoutMs
     let timer: NodeJS.Timeout | undefined
     try {
@@ -404,7 +396,7 @@ export class Passage {
         this.#cancelCatchingUp = () => reject(sqlError('57014', 'canceling statement due to user request'))
         if (timeoutMs > 0)
           timer = setTimeout(() => reject(sqlError('57014', 'canceling statement due to statement timeout')), timeoutMs)
-        caughtUp.then(resolve, () =>
+        this.#cluster.catchUp().then(resolve, () =>
           reject(
             sqlError('57P03', 'this node cannot tell whether it has the newest commits', {
               hint: 'No primary answers. With alopex.max_staleness = -1 new sessions read what is here.',

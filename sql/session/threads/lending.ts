@@ -244,11 +244,6 @@ export class Lending implements Lender<Backend>, OtherThreads {
     for (const thread of this.#threads.all) thread.recall(thread.loans)
   }
 
-  /** On a replica: no thread answers from an older snapshot. */
-  await(at: number): void {
-    this.#gate.await(at)
-  }
-
   /** What the commit has changed in the catalog is known a moment later, and its client is told after that. */
   committed(): void {
     if (this.#isPublishing || this.#kv.now() === this.#visible) return
