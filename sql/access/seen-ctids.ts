@@ -1,12 +1,13 @@
 /**
  * A drawn ctid does not tell its row's key. But whoever asks for one has nearly always just read it: `WHERE ctid IN (SELECT ctid … LIMIT n)`,
- * or postgres_fdw's UPDATE for each row. So a transaction keeps the keys of the last ones that it has read, and is spared a scan.
+ * or postgres_fdw's UPDATE for each row. So a transaction keeps the keys of those that it has read, and is spared a scan.
  */
 import type { Key } from '../../storage/keys/brand.ts'
 import type { Txn } from '../../storage/kv/kv.ts'
 
-/** Then all are forgotten. */
-const SEEN_MAX = 1 << 17
+const BYTES_MAX = 4 << 20
+/** Beside its key. */
+const ENTRY_BYTES = 48
 
 class SeenCtids {
   readonly #ctids: number[] = []
@@ -14,14 +15,21 @@ class SeenCtids {
   /** Of the first `#mapped`: most are never asked for. */
   readonly #byCtid = new Map<number, Key>()
   #mapped = 0
+  #bytes = 0
 
   add(ctid: number, key: Key): void {
-    if (this.#keys.length >= SEEN_MAX) {
-      this.#ctids.length = this.#keys.length = this.#mapped = 0
-      this.#byCtid.clear()
-    }
+    // A long scan pays for its first rows only.
+    if (this.#bytes >= BYTES_MAX) return
+    this.#bytes += key.length + ENTRY_BYTES
     this.#ctids.push(ctid)
     this.#keys.push(key)
+  }
+
+  /** After a scan for one that was not here: those of the next statement find room. */
+  clearIfFull(): void {
+    if (this.#bytes < BYTES_MAX) return
+    this.#ctids.length = this.#keys.length = this.#mapped = this.#bytes = 0
+    this.#byCtid.clear()
   }
 
   /** It may be of another table, and the row may have changed since. */

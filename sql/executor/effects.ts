@@ -81,7 +81,7 @@ const STATES = [
   { writers: ['set_config'], readers: ['current_setting'] },
 ]
 const OF_STATE: ReadonlySet<string> = new Set(STATES.flatMap(({ writers, readers }) => [...writers, ...readers]))
-const usesState = (e: Expression, catalog: Catalog): boolean =>
+export const usesState = (e: Expression, catalog: Catalog): boolean =>
   some(e, (node) => node.kind === 'call' && OF_STATE.has(catalog.function(node.function)?.name ?? ''))
 
 /** Whether the plan may read a sequence or setting that it changes. Its rows then go one by one, even if all are wanted. */

@@ -4,10 +4,15 @@
  *
  *     SELECT (SELECT count(*) FROM prices() p WHERE p < o.total) FROM orders o        one call of prices()
  */
+
+import type { Catalog } from '../catalog/catalog.ts'
+import type { Expression } from '../plan/expression.ts'
 import { inputsOf } from '../plan/inputs.ts'
 import type { Plan } from '../plan/plan.ts'
-import { isVolatilePlan } from './effects.ts'
+import { some } from '../plan/walk.ts'
+import { isVolatilePlan, usesState } from './effects.ts'
 import type { CompileEnv } from './env.ts'
+import { isBuiltIn } from './expression/functions.ts'
 import { Replay } from './memory/row-store.ts'
 import type { Execution, Operator, Steps } from './operator.ts'
 import { expressionsOf, freeSlots, mayStop } from './plan-walk.ts'
@@ -21,12 +26,28 @@ const looksUp = (plan: Plan): boolean =>
     ? looksUp(plan.input)
     : plan.kind === 'nested-loop' && plan.estimate.totalCost > COSTLY_ROW * plan.estimate.rows
 
+/** Joins of users' tables may have more rows than can be kept, and users' functions may read a setting that the outer row has changed. */
+function readsCatalogsAlone(plan: Plan, catalog: Catalog): boolean {
+  const isUsers = (e: Expression): boolean => {
+    if (e.kind === 'subplan' && !readsCatalogsAlone(e.plan, catalog)) return true
+    const operators = e.kind === 'subplan' && 'operators' in e.link ? e.link.operators : []
+    return operators.some((operator) => !isBuiltIn(operator)) || ('function' in e && !isBuiltIn(e.function))
+  }
+  const inputs = inputsOf(plan)
+  const isCatalog = plan.kind === 'virtual-scan' && isBuiltIn(plan.table)
+  return (
+    (inputs.length > 0 || isCatalog || plan.kind === 'result') &&
+    !expressionsOf(plan).some((e) => some(e, isUsers) || usesState(e, catalog)) &&
+    inputs.every((input) => readsCatalogsAlone(input, catalog))
+  )
+}
+
 /** Whether making its rows takes much longer than copying them. */
-export const isWorthKeeping = (plan: Plan, { catalog, isObserved }: CompileEnv): boolean =>
+export const isWorthKeeping = (plan: Plan, { catalog }: CompileEnv): boolean =>
   plan.kind === 'aggregate' ||
   plan.kind === 'sort' ||
   plan.kind === 'set-op' ||
-  (isObserved !== true && looksUp(plan)) ||
+  (looksUp(plan) && readsCatalogsAlone(plan, catalog)) ||
   (plan.kind === 'function-scan' && expressionsOf(plan).some((e) => mayStop(e, catalog)))
 
 /** Whether it runs again, and its first rows would do. A function in FROM is not called again even if it is volatile, as in PostgreSQL. */

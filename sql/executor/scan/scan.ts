@@ -6,6 +6,7 @@
 import type { Key } from '../../../storage/keys/brand.ts'
 import type { Page, Scanner } from '../../../storage/kv/kv.ts'
 import { rowPrefix, rowSpan } from '../../access/keys.ts'
+import { seenCtids } from '../../access/seen-ctids.ts'
 import { Stamps } from '../../access/stamp.ts'
 import { CTID } from '../../catalog/builtin/system-columns.ts'
 import type { Expression } from '../../plan/expression.ts'
@@ -180,6 +181,7 @@ function compileByCtid(plan: ScanPlan, { listed, rest }: CtidCondition, env: Com
         const kept = step instanceof Pause ? step : step.filter((row) => ctids.has(row[place] as number))
         if (kept instanceof Pause || kept.length > 0) yield kept
       }
+      if (keys === undefined) seenCtids(x.txn).clearIfFull()
     },
   }
   const predicate = compilePredicate(rest, env)
