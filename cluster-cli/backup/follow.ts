@@ -25,6 +25,8 @@ import { Timekeeper, type Timing } from './timing.ts'
 const QUIET_MS = 5000
 const RETRY_MS = 1000
 const CONNECT_MS = 20_000
+/** Such a node says 57P03, as one that is starting does. */
+const NEVER_SERVES = /^this node (?:is a witness|was removed)/
 /** Two moments, and a batch without a write. */
 const EMPTY_BYTES = 16 + 12
 
@@ -50,6 +52,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       application_name: 'alopex-cli backup --follow',
       connectionTimeoutMillis: CONNECT_MS,
     }
+    const isGiven = primary === undefined
     let client: pg.Client | undefined
     // When the connection breaks between two queries, the second says only that it cannot be sent.
     let broken: Error | undefined
@@ -69,6 +72,7 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
       const error = (thrown as Error).message.endsWith('is not queryable') ? (broken ?? thrown) : thrown
       const isReplica = error instanceof pg.DatabaseError && error.code === '0A000' && error.message.includes('replica')
       wasThere ||= error instanceof pg.DatabaseError
+      if (isGiven && error instanceof pg.DatabaseError && NEVER_SERVES.test(error.message)) throw error
       if (!isReplica && (!wasThere || !isPassing(error))) throw error
       if (isReplica && client !== undefined) primary = await primaryOf(client)
       const reason = isReplica ? 'replica' : 'away'

@@ -216,6 +216,9 @@ export async function openDatabase(kv: Kv, options: DatabaseOptions): Promise<Em
 }
 
 /** Such a node only lets clients in: its tables are at no one moment, and nothing may be derived from them. */
+/** So long after a replica has answered a write, new sessions wait for it. Then its primary is gone, and may be for long. */
+const OWED_MS = 5000
+
 const passesAll = (cluster: Cluster | undefined): boolean =>
   cluster?.isReplica === true && cluster.distribution !== undefined
 
@@ -371,8 +374,8 @@ class Node implements EmbeddedDatabase, Server {
     if (passesAll(cluster)) return cluster.catchUp().then(() => this.#followCatalog())
     const role = this.#role(user)
     const row = this.catalogs.catalog(NO_DATABASE).databaseByName(database)
-    const isHere =
-      role !== undefined && row !== undefined && this.#mayConnect(role, row) && cluster.toldAt < cluster.caughtUpAt
+    const isOwed = cluster.toldAt >= cluster.caughtUpAt && performance.now() - cluster.toldAt < OWED_MS
+    const isHere = role !== undefined && row !== undefined && this.#mayConnect(role, row) && !isOwed
     if (isHere) return undefined
     return cluster.catchUp()
   }

@@ -9,6 +9,16 @@ import { temporaryFolder } from '../sync/nodes.ts'
 
 const PROGRAM = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
 
+test('backup --follow does not wait for a witness', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('first', '--mode', 'primary')
+  const witness = await start('second', '--mode', 'witness', ...following(primary))
+  expect(await cli(witness, 'backup', temporaryFolder(), '--follow')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('is a witness'),
+  })
+})
+
 test('at a read replica, with its primary and without', { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('first', '--mode', 'primary')

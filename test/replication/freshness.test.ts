@@ -92,3 +92,15 @@ test('notices wait for a client that does not read', { timeout: LIMIT_MS }, asyn
   await done
   expect(notices).toBe(20000)
 })
+
+test('without a primary, logins do not wait for its last write for good', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await pair()
+  await ask(replica, 'update t set n = 1')
+  await primary.kill()
+  const msToRead = async () => {
+    const begun = performance.now()
+    await ask(replica, 'table t')
+    return performance.now() - begun
+  }
+  await expect.poll(msToRead).toBeLessThan(1900)
+})
