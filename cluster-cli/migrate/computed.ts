@@ -51,8 +51,7 @@ export async function otherGenerated(
   const generated = new Map(rows.map(({ oid, columns }) => [oid, columns]))
   const differing: string[] = []
   for (const table of tables.filter(({ oid }) => generated.has(oid))) {
-    const columns = [...table.key, ...generated.get(table.oid)!]
-    const part = { ...table, columns, types: columns.map((name) => table.types[table.columns.indexOf(name)] ?? '') }
+    const part = { ...table, columns: [...table.key, ...generated.get(table.oid)!] }
     if (!isDeepStrictEqual(...(await Promise.all([sumIfEncodable(source, part), sumAtTarget(target, part)]))))
       differing.push(nameOf(table))
   }

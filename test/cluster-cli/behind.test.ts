@@ -55,7 +55,9 @@ test('at a read replica, with its primary and without', { timeout: LIMIT_MS }, a
   expect(exported).toMatchObject({ code: 0, err: expect.stringContaining('may lack commits') })
   expect(whole).toMatchObject({ code: 0, out: expect.stringContaining('There may be more') })
   expect(tipped).toMatchObject({ code: 1, err: expect.stringContaining('may be that of a later record') })
-  await expect.poll(said('backup', join(folder, 'backups'), '--follow')).toContain('waiting for the')
+  await expect
+    .poll(said('backup', join(folder, 'backups'), '--follow'))
+    .toMatch(/going to its primary\n.*waiting for the/s)
 
   process.kill(reading.pid, 'SIGSTOP')
   await expect.poll(said('token', 'list')).toContain('does not answer. Still waiting')

@@ -297,7 +297,8 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   test('a switch says that it waits for a suspended --live, and takes XML', { timeout: LIMIT_MS }, async () => {
     await make(
       'suspended',
-      `create table t (x xml); insert into t values (E'<?xml version="1.0"?>\\n\\n<a/>'), (E'\\n\\n<b/>'), (''), (null)`,
+      `create table t (x xml); insert into t values (E'<?xml version="1.0"?>\\n\\n<a/>'), (E'\\n\\n<b/>'), (''), (null);
+       create domain page as xml; create table pages as select x::page from t`,
     )
     const live = migrate('suspended', '--live')
     await live.isCurrent()

@@ -49,12 +49,19 @@ export interface Sum {
   readonly checksum: string | null
 }
 
+/** Domains over it too. */
+const XML_COLUMNS = `SELECT attname FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+  WHERE attrelid = $1::text::regclass AND typoutput = 'xml_out'::regproc`
+
 /** Each time that XML is printed it loses a line break at its beginning, or behind its declaration: so does a copy. */
 const xmlAsCopied = (name: string): string =>
   `CASE WHEN ${quoted(name)} IS NOT NULL THEN ltrim(format('%s', ${quoted(name)}), chr(10)) END`
 
 export async function sumOf(client: pg.ClientBase, table: Table): Promise<Sum> {
-  const cells = table.columns.map((name, place) => (table.types[place] === 'xml' ? xmlAsCopied : quoted)(name))
+  const ofXml = await client.query<{ attname: string }>(XML_COLUMNS, [nameOf(table)])
+  const cells = table.columns.map((name) =>
+    (ofXml.rows.some(({ attname }) => attname === name) ? xmlAsCopied : quoted)(name),
+  )
   const text = `convert_to(ROW(${cells.join(', ')})::text, 'UTF8')`
   const { rows } = await client.query<Sum>(
     `SELECT count(*) AS rows, sum(('x' || left(md5(${text}), 15))::bit(60)::int8) AS checksum FROM ONLY ${nameOf(table)}`,
