@@ -685,7 +685,25 @@ export class Node implements Cluster {
     await this.#group.readBarrier()
     while (this.#ranges === undefined && this.untilReadable() !== undefined) await this.untilReadable()
     this.caughtUpAt = Math.max(this.caughtUpAt, asked)
+    this.#catchingUpMs = performance.now() - asked
   }
+  catchUpWithin(limitMs: number): Promise<void> | undefined {
+    if (this.#catchingUpMs >= limitMs) return undefined
+    const { log } = this.#options
+    return new Promise((resolve) => {
+      const giveUp = (why: string): void => {
+        if (this.#catchingUpMs < limitMs) log.warn(`clients hear of their commits before this node shows them: ${why}`)
+        this.#catchingUpMs = Number.POSITIVE_INFINITY
+        resolve()
+      }
+      const timer = setTimeout(giveUp, limitMs, `it is more than ${limitMs} ms behind`).unref()
+      void this.catchUp()
+        .then(resolve, (error: Error) => giveUp(error.message))
+        .finally(() => clearTimeout(timer))
+    })
+  }
+  /** How long the last `catchUp` took. */
+  #catchingUpMs = 0
   untilReadable(): Promise<void> | undefined {
     return this.#serving.purging.over
   }

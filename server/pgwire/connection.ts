@@ -555,7 +555,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
 
   leave(away: Away): LentSocket | undefined {
     const isBetween = !this.#busy && !this.#skipping && this.#reader.backlog === 0 && this.#state === 'open'
-    const isAnswered = this.#isAnswered && this.#socket.writableLength === 0
+    const isAnswered = this.#isAnswered && this.#socket.writableLength === 0 && !this.#output.isHeldBack
     if (this.#pumped?.descriptor === undefined || !isBetween || !isAnswered || this.#body.decode !== undefined)
       return undefined
     this.#output.flush()

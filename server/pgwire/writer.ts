@@ -32,6 +32,10 @@ export class Output {
   /** Bytes that have left the buffer. */
   #goneBytes = 0
   #encode: ResettableByteWriter['encode']
+  /** What was flushed since each `holdBack` that is not over, the oldest first. */
+  readonly #withheld: Buffer[][] = []
+  #withheldBytes = 0
+  #lastHold: Promise<void> | undefined
   /** While the pump has the socket. */
   pumped: Pumping | undefined
   /** What leaves goes through it, and so must what comes. */
@@ -94,8 +98,28 @@ export class Output {
     const writer = this.#writer
     if (writer === undefined) return
     this.#goneBytes += writer.length
-    if (this.#sent(writer.buffer, writer.length)) this.#giveBack(writer)
+    if (this.isHeldBack) {
+      this.#withheld.at(-1)!.push(Buffer.from(writer.buffer.subarray(0, writer.length)))
+      this.#withheldBytes += writer.length
+      this.#giveBack(writer)
+    } else if (this.#sent(writer.buffer, writer.length)) this.#giveBack(writer)
     else this.#writer = undefined
+  }
+
+  /** What is flushed from now on leaves only when `until` has resolved, or that of a later call. */
+  holdBack(until: Promise<void>): void {
+    const parts: Buffer[] = []
+    this.#withheld.push(parts)
+    this.#lastHold = until.then(() => this.letGo(this.#withheld.indexOf(parts) + 1))
+  }
+  get isHeldBack(): boolean {
+    return this.#withheld.length > 0
+  }
+  letGo(holds = this.#withheld.length): void {
+    for (const part of this.#withheld.splice(0, holds).flat()) {
+      this.#withheldBytes -= part.length
+      this.#sent(part, part.length)
+    }
   }
 
   /** Messages that are older than those in the buffer. */
@@ -111,6 +135,7 @@ export class Output {
 
   /** Before the socket is ended. */
   finish(): void {
+    this.letGo()
     this.flush()
     this.tls?.close()
     this.flushTls()
@@ -174,6 +199,7 @@ export class Output {
     this.spill()
     const socket = this.#socket
     if (socket.destroyed) return Promise.reject(connectionLost())
+    if (this.#withheldBytes > FLOW_BYTES) return this.#lastHold
     if (socket.writableLength <= FLOW_BYTES) return undefined
     return new Promise((resolve, reject) => {
       const settle = () => {

@@ -104,3 +104,30 @@ test('without a primary, logins do not wait for its last write for good', { time
   }
   await expect.poll(msToRead).toBeLessThan(1900)
 })
+
+test('a pool at a replica reads what it has written, or heard of', { timeout: LIMIT_MS }, async () => {
+  const { primary, replica } = await pair()
+  const [writer, reader, listener] = [await connect(replica), await connect(replica), await connect(replica)]
+  const elsewhere = await connect(primary)
+  await listener.query('listen changed')
+  const ways: Record<string, (n: number) => Promise<unknown>> = {
+    simple: (n) => writer.query(`update t set n = ${n}`),
+    extended: (n) => writer.query('update t set n = $1', [n]),
+    async block(n) {
+      await writer.query('begin')
+      await writer.query('update t set n = $1', [n])
+      await writer.query('commit')
+    },
+    'before an error': (n) =>
+      expect(writer.query(`begin; update t set n = ${n}; commit; select 1 / 0`)).rejects.toThrow('division by zero'),
+    'another table': (n) => writer.query(`drop table t; create table t as select ${n} as n`),
+    notified: (n) =>
+      Promise.all([once(listener, 'notification'), elsewhere.query(`update t set n = ${n}; notify changed`)]),
+  }
+  let n = 0
+  for (const [name, write] of Object.entries(ways))
+    for (let round = 0; round < 20; round++) {
+      await write(++n)
+      expect((await reader.query('table t')).rows, name).toEqual([{ n }])
+    }
+})

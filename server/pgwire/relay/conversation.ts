@@ -25,6 +25,7 @@ import {
   HEADER,
   IDLE,
   message,
+  NOTIFICATION,
   OF_PORTAL,
   PARAMETER_STATUS,
   PARSE_COMPLETE,
@@ -57,6 +58,8 @@ export class Conversation {
   #cancelling: Promise<boolean> | undefined
   /** The commit that the primary has begun and not answered. */
   #committing: string | undefined
+  /** What is being read tells the client of a commit. */
+  #tellsOfCommit = false
   /** An error was the last answer. */
   #hasFailed = false
   /** The client has had the other node's FATAL error, and no commit is in doubt: there is nothing to add. */
@@ -159,6 +162,7 @@ export class Conversation {
   }
 
   cancel(): void {
+    this.#host.output.letGo()
     if (!this.isPassing || !this.there.isConnected) return
     const cancelling = Promise.all([this.#cancelling, this.there.cancel()]).then(() => {
       if (this.#cancelling === cancelling) this.#cancelling = undefined
@@ -188,6 +192,9 @@ export class Conversation {
       at = end
     }
     this.#deliver(from === 0 && at === bytes.length ? bytes : bytes.subarray(from, at))
+    const shown = this.#tellsOfCommit ? this.#passage.untilShownToAll() : undefined
+    this.#tellsOfCommit = false
+    if (shown !== undefined) this.#host.output.holdBack(shown)
     this.#host.output.flush()
     if (!this.#mayCommit) this.#stopWaiting?.()
     return at
@@ -213,6 +220,7 @@ export class Conversation {
     if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#doubts.completed()
     if (type === PARAMETER_STATUS) return this.#parameter(bytes.toString('utf8', at + HEADER, end - 1))
     if (type === ERROR) return this.#error(bytes.subarray(at, end).includes(FATAL))
+    if (type === NOTIFICATION) this.#tellsOfCommit = true
     if (type === COPY_IN) {
       this.#doubts.loseCount()
       this.#batches.copyBegins()
@@ -222,6 +230,7 @@ export class Conversation {
 
   /** This and the next two say whether the message is for the client. */
   #ready(isInBlock: boolean): boolean {
+    if (this.#committing !== undefined) this.#tellsOfCommit = true
     this.#committing = undefined
     this.#batches.ready()
     this.#doubts.ready(this.#batches.sent, this.#batches.owed)

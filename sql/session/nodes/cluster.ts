@@ -224,6 +224,8 @@ export interface Cluster {
   callReplica(caller: Caller): Promise<Line | undefined>
   /** Resolves when everything that was answered anywhere before can be seen here. */
   catchUp(): Promise<void>
+  /** The same, but it resolves also when that fails or the time is up. Undefined while it is known to take longer. */
+  catchUpWithin(limitMs: number): Promise<void> | undefined
   /** On a replica: a promise during the one write that replaces the rows of its newest snapshot and removes them. */
   untilReadable(): Promise<void> | undefined
   /** By performance.now(): everything that was answered anywhere before can be seen here. */

@@ -354,6 +354,16 @@ export class Passage {
     return this.#toldAt !== undefined && this.#toldAt >= this.#cluster.caughtUpAt
   }
 
+  /**
+   * Before a client hears of a commit: its pool's next query may run in another session here. Sessions that never read what is
+   * old need not wait, and their pool has no others.
+   */
+  untilShownToAll(): Promise<void> | undefined {
+    const { settings } = this.#host
+    if (!this.readsHere || settings.number('alopex.max_staleness') === 0) return undefined
+    return this.#cluster.catchUpWithin(settings.number('alopex.cluster_timeout'))
+  }
+
   /** For a client that goes on in another session: a promise while what the primary has told this one may not be here. */
   untilToldIsHere(): Promise<void> | undefined {
     if (this.isOfPrimary || this.#cluster.distribution !== undefined || !this.#isBehind) return undefined
