@@ -9,11 +9,16 @@ export class Aside extends Runner {
   constructor(connect: () => Promise<Client>, loseTransaction: () => void) {
     const run = async (text: string, values: Values, isSingle?: boolean): Promise<Outcome> => {
       const client = await connect()
+      let isMissed = false
       try {
         return await client.run(text, values, isSingle)
+      } catch (error) {
+        isMissed = client.hasMissed(error)
+        if (!isMissed) throw error
       } finally {
-        client.release(client.isReplaceable || client.hasEnded)
+        client.release(isMissed || client.isReplaceable || client.hasEnded)
       }
+      return await run(text, values, isSingle)
     }
     super({ run })
     this.#sessions = { run, connect, loseTransaction }

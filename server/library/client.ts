@@ -3,7 +3,7 @@
 import type { Socket } from 'node:net'
 import { Stream } from 'node:stream'
 import pg from 'pg'
-import { A_LISTEN, HOLDS } from '../../sql/session/session.ts'
+import { A_LISTEN, AT_REST, HOLDS } from '../../sql/session/session.ts'
 import { MOVED_TO } from '../../sql/session/settings/cluster.ts'
 import { settingDefinition } from '../../sql/session/settings/definitions.ts'
 import { notSupported } from '../../sql/types/error.ts'
@@ -18,6 +18,9 @@ import type { Outcome, Target, Values } from './runner.ts'
 import { parsersFor } from './values.ts'
 
 type Connected = (error: Error | null, client?: pg.Client) => void
+
+/** What node-postgres says of a query that it has not sent. */
+const UNSENT = 'Client has encountered a connection error and is not queryable'
 
 /** Of a program's settings those that any session may choose, as options of a connection. */
 const sessionOptions = (settings: DatabaseOptions['settings']): string[] =>
@@ -135,6 +138,13 @@ export class Client extends pg.Client implements Target {
   get holds(): string | undefined {
     if (this.#local === undefined) return this.#held
     return this.#local.isIdle && !this.isInTransaction ? this.#local.session?.holds?.() : undefined
+  }
+
+  /** What has failed so was never begun, and the session held nothing: it has ended just before, and another can take its place. */
+  hasMissed(error: unknown): boolean {
+    if (this.#local !== undefined || this.#held !== undefined || this.isInTransaction) return false
+    const { code, detail, message } = error as pg.DatabaseError
+    return (code === '57P01' && detail === AT_REST) || code === 'EPIPE' || message === UNSENT
   }
 
   run(text: string, values: Values, isSingle = false): Promise<Outcome> {

@@ -29,6 +29,7 @@ const PAUSE_MS_MAX = 6000
 /** Until they have, there is no other for so long. */
 const UNPAUSED_MS = 15_000
 const LOOK_AGAIN_MS = 2
+const CONNECTS_MAX = 20
 const ROLLBACK = /^\s*(?:rollback|abort)(?:\s+(?:work|transaction))?[\s;]*$/i
 const LEFT_OPEN =
   'a transaction was left open in a session of the pool: what later calls write there is lost unless COMMIT reaches that session. Use db.transaction(), or end a transaction before release()'
@@ -102,6 +103,8 @@ export class Pool extends pg.Pool implements Target {
       // It may be left in a failed transaction, or with a lock that the rest of the text would have given back.
       if (had === undefined) client.release(true)
       else await this.#recover(client, had)
+      if (had === undefined && client.hasMissed(error) && !this.#isDraining)
+        return await this.run(text, values, isSingle)
       throw error
     }
   }
@@ -193,7 +196,21 @@ export class Pool extends pg.Pool implements Target {
 
   #connect(callback: Connected | undefined): unknown {
     if (this.#isDraining) return refuse(new Error(ENDED), callback)
-    return this.#pause === undefined ? super.connect(callback!) : this.#pause.then(() => super.connect(callback!))
+    if (callback !== undefined) return this.#checkOut(callback)
+    return new Promise((resolve, reject) =>
+      this.#checkOut((error, client) => (error ? reject(error) : resolve(client))),
+    )
+  }
+
+  /** The process that had the store may end while a session is made. */
+  #checkOut(callback: Connected, tries = 1): void {
+    const connect = (): void =>
+      super.connect((error, client, release) => {
+        if (!error || tries === CONNECTS_MAX || !isOfLeavingHost(error)) callback(error, client, release)
+        else setTimeout(() => this.#checkOut(callback, tries + 1), tries * LOOK_AGAIN_MS)
+      })
+    if (this.#pause === undefined) connect()
+    else void this.#pause.then(connect)
   }
 
   /** Does the work as soon as there is no session whose end the program would notice. Otherwise says why not. */
@@ -280,6 +297,12 @@ export class Pool extends pg.Pool implements Target {
 
 /** What it still runs may be the transaction's end. */
 const isLeftOpen = (client: Client): boolean => client.isInTransaction && client.readyForQuery && !client.hasEnded
+
+const isOfLeavingHost = ({ code, syscall, message }: NodeJS.ErrnoException): boolean =>
+  ['connect', 'read', 'write'].includes(syscall ?? '') ||
+  code === '57P01' ||
+  message === 'the database system is shutting down' ||
+  message === 'Connection terminated unexpectedly'
 
 const refuse = (error: Error, callback: Connected | undefined): unknown =>
   callback === undefined ? Promise.reject(error) : callback(error, undefined, () => {})

@@ -58,7 +58,10 @@ async function openFolder({ path, settings }: DatabaseOptions, leave: () => void
     database,
     async close(graceMs) {
       const end = performance.now() + graceMs
+      // A guest that is turned away now finds the store by itself.
+      log.level = 'silent'
       await visitors.close(graceMs)
+      log.level = LOG_LEVEL
       await flush?.().catch((error: Error) => log.error(`the next start will replay the log: ${error.message}`))
       // Background work that is cut off would be logged as FATAL. A failure to close is thrown.
       log.level = 'silent'

@@ -21,6 +21,7 @@ interface Session extends Pick<pg.PoolClient, 'query' | 'release'>, Target {
   readonly isInTransaction: boolean
   readonly readyForQuery: boolean
   readonly isReplaceable: boolean
+  hasMissed(error: unknown): boolean
 }
 
 export interface Sessions extends Target {
@@ -70,8 +71,10 @@ async function once<T>(pool: Sessions, begin: string, work: (transaction: Transa
   const scope = new Scope(client, pool)
   const wasOpen = client.isInTransaction && client.readyForQuery
   let isBroken = client.isReplaceable
+  let hasBegun = false
   try {
     await client.query(begin)
+    hasBegun = true
     const result = await work(new Transaction(scope))
     const { command } = await scope.commit('COMMIT')
     if (command === 'ROLLBACK') throw rolledBack()
@@ -81,9 +84,10 @@ async function once<T>(pool: Sessions, begin: string, work: (transaction: Transa
     await scope.rollBack('ROLLBACK').catch(() => {
       isBroken = true
     })
-    throw error
+    if (hasBegun || !client.hasMissed(error)) throw error
   } finally {
     scope.end()
     client.release(isBroken)
   }
+  return await once(pool, begin, work)
 }

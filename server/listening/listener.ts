@@ -36,6 +36,8 @@ const UNKNOWN_CLIENTS_MAX = 1000
 const CANCELS_MIN = 4
 /** How long sockets may take to close once everything has been said. */
 const CLOSE_MS = 1000
+/** Programs come and go on a folder: so long the one that closes it lets the transactions of its guests go on. */
+const TRANSACTION_MS = 2000
 const PASSWORD_MESSAGE = 0x70
 
 export interface ListenerOptions {
@@ -184,8 +186,13 @@ class PgListener implements Listener {
     // What clients have sent until now is read and answered: one that has said goodbye is not told off.
     await wholeTurn()
     const goodbye = sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' })
-    for (const connection of this.#running) connection.terminate(goodbye, graceMs)
     const until = Date.now() + graceMs
+    if (this.#isBackground) {
+      for (const connection of this.#running) connection.terminateAfterTransaction(goodbye, graceMs)
+      const transactionsUntil = Math.min(until, Date.now() + TRANSACTION_MS)
+      while (this.#running.size > 0 && Date.now() < transactionsUntil) await delay(10)
+    }
+    for (const connection of this.#running) connection.terminate(goodbye, graceMs)
     while (this.#running.size > 0 && Date.now() < until) await delay(10)
     for (const connection of this.#running) connection.interrupt()
     const last = Date.now() + CLOSE_MS

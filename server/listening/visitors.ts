@@ -74,7 +74,7 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     })
   }
   try {
-    rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
+    clearAway(folder)
     mkdirSync(folder, { mode: 0o700 })
     watcher = watch(folder, { persistent: false }, (_, name) => {
       if (name === 'knock') open()
@@ -91,10 +91,20 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
       watcher?.close()
       const opened = await listener?.catch(() => undefined)
       await opened?.close(graceMs)
-      // Somebody may knock in the midst of it.
-      rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 1 })
+      clearAway(folder)
     },
   }
+}
+
+/** Somebody may knock in the midst of it, and Node's own retries do not look into the folder again. */
+function clearAway(folder: string): void {
+  for (;;)
+    try {
+      rmSync(folder, { recursive: true, force: true })
+      return
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
+    }
 }
 
 async function openDoor(folder: string, database: Database, log: Log): Promise<Listener> {

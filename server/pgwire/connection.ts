@@ -15,6 +15,7 @@ import type { LentSocket } from '../../sql/executor/exchange/loans.ts'
 import type { Passage } from '../../sql/session/nodes/passage.ts'
 import { SIGNATURE } from '../../sql/session/nodes/signature.ts'
 import {
+  AT_REST,
   type Away,
   type Format,
   HOLDS,
@@ -104,6 +105,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** 'closing' after the message that is being answered; 'closed' when nothing more goes in or out. */
   #state: 'open' | 'closing' | 'closed' = 'open'
   #farewell: SqlError | undefined
+  /** It ends with this error when its transaction does. */
+  #afterTransaction: SqlError | undefined
   #stopWaitingForClient: (() => void) | undefined
   #message = 0
   #copy: CopySource | undefined
@@ -519,6 +522,8 @@ export class Connection implements CopyHost, Lendable, Pumped {
     if (this.#holds !== undefined) this.#tellHolds()
     messages.readyForQuery(this.#output.to, this.#session!.transactionStatus)
     this.#output.due()
+    if (this.#afterTransaction !== undefined && this.#session!.transactionStatus === 'I')
+      this.terminate(this.#afterTransaction)
     if (this.#untilOffer > 0 && this.#absence === undefined && --this.#untilOffer === 0)
       this.#untilOffer = this.#session!.offer?.(this) ?? 0
   }
@@ -682,12 +687,22 @@ export class Connection implements CopyHost, Lendable, Pumped {
     } else this.#endWhenAnswered(farewell)
   }
 
+  /** As `terminate`, but a transaction that has begun here goes on first. */
+  terminateAfterTransaction(error: SqlError, lastAnswersMs: number): void {
+    const isUnderWay =
+      this.#busy || (this.#message !== 0 && !this.#isAnswered) || this.#session?.transactionStatus !== 'I'
+    if (isUnderWay && this.#relay === undefined) this.#afterTransaction = error
+    else this.terminate(error, lastAnswersMs)
+  }
+
   /** What was passed on to the primary may commit there, whatever becomes of the session here. */
   #endWhenAnswered(farewell: SqlError): void {
     if (this.#state === 'closed') return
     const answered = this.#relay?.conversation.lastAnswers(this.#lastAnswersMs)
     if (answered === undefined) {
-      this.#end(this.#relay?.conversation.farewell(farewell) ?? farewell)
+      const last = this.#relay?.conversation.farewell(farewell) ?? farewell
+      const isAtRest = this.#holds === '' && (this.#message === 0 || this.#isAnswered) && !this.#skipping
+      this.#end(isAtRest ? sqlError(last.code, last.message, { detail: AT_REST, ...last.fields }) : last)
       return
     }
     this.#farewell = farewell

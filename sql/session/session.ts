@@ -194,6 +194,8 @@ export interface Role {
 /** The parameter by which a library's session is told what it `holds`, whenever that changes. Empty: nothing. */
 export const HOLDS = 'alopex.holds'
 export const A_LISTEN = 'a LISTEN'
+/** The detail of such a session's last error, where all that it had begun is answered. */
+export const AT_REST = 'No statement was under way.'
 
 export interface ConnectOptions {
   readonly user: string

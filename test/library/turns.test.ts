@@ -1,0 +1,36 @@
+/** Programs that come and go on one folder: whoever has the store ends first, and the others lose no statement and repeat none. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { Database } from '../../server/library/alopex.ts'
+import { LIMIT_MS } from '../support/cluster.ts'
+
+const INSERT = 'insert into t values ($1, $2)'
+const WAYS: Record<string, (db: Database, name: string, n: number) => Promise<unknown>> = {
+  values: (db, name, n) => db.execute(INSERT, [name, n]),
+  text: (db, name, n) => db.execute(`insert into t values ('${name}', ${n})`),
+  transaction: (db, name, n) => db.transaction((tx) => tx.execute(INSERT, [name, n])),
+}
+
+test.each(Object.keys(WAYS))('a guest goes on while hosts end: %s', { timeout: LIMIT_MS }, async (name) => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-turns-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  let host = await Database.open(folder)
+  await host.execute('create table t (name text, n int)')
+  let written = 0
+  for (let round = 0; round < 4; round++) {
+    const guest = await Database.open(folder)
+    await WAYS[name]!(guest, name, written++)
+    let hasEnded = false
+    const write = async () => {
+      while (!hasEnded) await WAYS[name]!(guest, name, written++)
+    }
+    // All but the first need a new session.
+    await Promise.all([write(), write(), write(), host.close().then(() => (hasEnded = true))])
+    await WAYS[name]!(guest, name, written++)
+    host = guest
+  }
+  const counted = host.query('select count(*)::int as rows, count(distinct n)::int as different from t')
+  expect(await counted.finally(() => host.close())).toEqual([{ rows: written, different: written }])
+})
