@@ -5,12 +5,13 @@
 
 import { spawn } from 'node:child_process'
 import { accessSync, constants, existsSync, openSync, readFileSync } from 'node:fs'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
 import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
-import { addNode, addressOf, connected, type Status, statusOfPrimary } from './replication.ts'
+import { addNode, addressOf, connected, printStatus, type Status, statusOfPrimary } from './replication.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 /** A large store takes its time to be copied; a process that ends is noticed at once. */
@@ -30,12 +31,13 @@ export async function enableReplicas(
   wanted: number,
   say: (line: string) => void,
 ): Promise<void> {
-  const status = await statusOfPrimary(connection)
+  const before = await statusOfPrimary(connection)
+  const status = await withPrimary(connection, before, say)
   const { nodes } = status
   const primary = nodes.find(({ role }) => role === 'primary')
-  if (primary === undefined) throw new Error('there is no primary to follow')
+  if (primary === undefined) throw new Error(`there is no primary to follow\n${printStatus(status)}`)
   const missing = wanted - nodes.filter((node) => node !== primary && node.state !== 'unreachable').length
-  if (missing <= 0) say('there are enough already')
+  if (missing <= 0 && status === before) say('there are enough already')
   let { host, port } = addressOf(primary.address)
   for (let count = 0; count < missing; count++) {
     if (isHere(host)) {
@@ -44,6 +46,26 @@ export async function enableReplicas(
       await startReplica(connection, primary.address, port, say)
     } else say(await addNode(connection))
   }
+}
+
+/** After a restart of the machine the server has no majority, until the replicas whose folders are here run again. */
+async function withPrimary(connection: pg.ClientConfig, before: Status, say: (line: string) => void): Promise<Status> {
+  let status = before
+  const hasPrimary = (): boolean => status.nodes.some(({ role }) => role === 'primary')
+  if (hasPrimary()) return status
+  const present = status.nodes.find(({ last_contact_ms: silence }) => silence === 0)!
+  for (const { name, address } of status.nodes) {
+    const { host, port } = addressOf(address)
+    const identity = readIdentity(`data-${port}`)
+    const isItsFolder = identity?.cluster === status.cluster && identity.name === name
+    if (isHere(host) && isItsFolder && (await freePortFrom(port)) === port)
+      await startReplica(connection, present.address, port, say)
+  }
+  for (const began = performance.now(); !hasPrimary() && performance.now() - began < JOINED_MS; ) {
+    await sleep(LOOK_MS)
+    status = await statusOfPrimary(connection)
+  }
+  return status
 }
 
 /** A folder knows its cluster, whatever `--primary` says: a server on that of another, or of a removed node, would answer with its rows. */
@@ -63,7 +85,7 @@ async function hasJoined(connection: pg.ClientConfig, port: number): Promise<boo
   for (const began = performance.now(); performance.now() - began < JOINED_MS; ) {
     const { nodes } = await statusOfPrimary(connection)
     if (nodes.some(({ address, state }) => addressOf(address).port === port && state !== 'unreachable')) return true
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+    await sleep(LOOK_MS)
   }
   return false
 }
@@ -110,7 +132,7 @@ async function startReplica(
       throw new Error(
         `the replica on port ${port} did not start: ${readFileSync(log, 'utf8').trim().split('\n').at(-1)}`,
       )
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
+    await sleep(LOOK_MS)
   }
   if (hadFolder && !(await hasJoined(connection, port))) {
     child.kill()

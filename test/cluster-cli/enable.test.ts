@@ -29,7 +29,8 @@ test(
       writeFileSync(join(folder, flag), content, { mode: 0o600 })
       return [`--${flag}`, join(folder, flag)]
     })
-    const primary = await startAlopex({ folder: join(folder, 'data'), args: ['--mode', 'primary', ...flags] })
+    const first = { folder: join(folder, 'data'), args: ['--mode', 'primary', ...flags] }
+    let primary = await startAlopex(first)
     onTestFinished(async () => {
       for (const pid of started) process.kill(pid, 'SIGKILL')
       await primary.dispose()
@@ -84,6 +85,13 @@ test(
     rmSync(join(folder, `data-${removed.port}.log`))
     await expect(enable(2)).rejects.toThrow(`./data-${removed.port} is there already`)
     expect(existsSync(join(folder, `data-${removed.port}.log`))).toBe(false)
+
+    // The machine restarts.
+    process.kill(started.pop()!, 'SIGKILL')
+    await primary.kill()
+    primary = await startAlopex({ ...first, port: primary.port })
+    expect(await enable(1)).toMatch(/^a replica runs on port \d+.*\n$/)
+    expect(await cli('status')).toMatch(/primary +leading/)
   },
   LIMIT_MS,
 )

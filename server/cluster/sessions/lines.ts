@@ -69,9 +69,10 @@ export class Lines {
       const waited = performance.now() - began
       if (waited >= SILENCE_MS && !roster.canElect)
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
+          detail: `Not heard of: ${[...roster.contacts().keys()].flatMap((node) => (roster.isThere(node) ? [] : [roster.nameOf(node)])).join(', ')}.`,
           hint: roster.agreement.isDistributed
             ? 'Start the nodes that are missing.'
-            : 'Start it again, or make a replica the primary: alopex-cli replication promote --force.',
+            : 'Start the nodes that are missing. If they are lost, make this one the primary: alopex-cli replication promote --force.',
         })
       const isOver = waited >= this.#options.clusterTimeoutMs()
       if (isOver && refusedWith === FULL && leader !== undefined)
