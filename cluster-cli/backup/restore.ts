@@ -1,11 +1,10 @@
 /**
- * From a backup to a data folder that a server opens. It is put together under another name and moved to its place when all of it is
- * on the disk: a restore that fails leaves its target as it was. A target that is there stays, for it may be a mount point or a link,
- * and gets the files one by one.
+ * From a backup to a data folder that a server opens. It is put together in a folder inside of the target, which may be a mount point
+ * or a link, and no server starts there meanwhile. The files move up when all are on the disk: a restore that fails leaves its target as it was.
  */
 
 import { existsSync } from 'node:fs'
-import { chmod, mkdir, readdir, rename, rm, stat, statfs } from 'node:fs/promises'
+import { chmod, mkdir, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { systemFileOf } from '../../server/config/config.ts'
 import { alterSetting } from '../../server/config/system-file.ts'
@@ -96,28 +95,28 @@ export async function restoreBackup(
 export async function putTogether(data: string, fill: (coming: string) => Promise<void>): Promise<void> {
   const target = resolve(data)
   const there = await entriesOf(target)
-  const [parent, prefix] =
-    there === undefined ? [dirname(target), `.${basename(target)}${RESTORING}`] : [target, RESTORING]
-  if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry, prefix)) === true)
+  if (there?.some((entry) => entry !== 'lost+found' && !isAbandoned(entry)) === true)
     throw new BackupError(`${target} is not empty: restore into a new folder, or take that one away first`)
-  await mkdir(parent, { recursive: true })
-  for (const entry of await readdir(parent))
-    if (isAbandoned(entry, prefix)) await rm(join(parent, entry), { recursive: true })
-  const coming = join(parent, `${prefix}${process.pid}`)
+  const coming = join(target, `${RESTORING}${process.pid}`)
+  const abandoned = there?.filter(isAbandoned) ?? []
+  await mkdir(target, { recursive: true })
   try {
+    for (const entry of abandoned) await rm(join(target, entry), { recursive: true })
     await mkdir(coming, { mode: 0o700 })
     await fill(coming)
-    await (there === undefined ? rename(coming, target) : moveEntries(coming, target))
-    await syncPath(parent)
+    await moveEntries(coming, target)
+    await syncPath(target)
+    if (there === undefined) await syncPath(dirname(target))
   } catch (error) {
     await rm(coming, { recursive: true, force: true })
+    if (there === undefined && (await readdir(target)).length === 0) await rmdir(target)
     throw error
   }
 }
 
 /** What a restore that was killed has left. */
-function isAbandoned(entry: string, prefix: string): boolean {
-  const pid = entry.startsWith(prefix) ? Number(entry.slice(prefix.length)) : 0
+function isAbandoned(entry: string): boolean {
+  const pid = entry.startsWith(RESTORING) ? Number(entry.slice(RESTORING.length)) : 0
   if (!Number.isInteger(pid) || pid <= 0) return false
   // In a container each run may have the same number.
   return pid === process.pid || !existsSync(`/proc/${pid}`)

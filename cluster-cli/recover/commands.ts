@@ -18,7 +18,7 @@ export function addRecoveryCommands(program: Command): void {
   program
     .command('recover')
     .description('Makes a new cluster of the folders that are left of one, and says what may be missing.')
-    .argument('<folder...>', "of stopped nodes, or a cluster's that init has made; they stay as they are")
+    .argument('<folder...>', "of stopped nodes, or a cluster's that init has made; their rows stay as they are")
     .requiredOption('--data <folder>', "the new cluster's folder")
     .option('--nodes <number>', 'how many it has', upTo(NODES_MAX), 3)
     .option('--port <port>', 'as for init', upTo(65_535), 5432)

@@ -11,6 +11,7 @@ import { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
+import { removeOnSignal } from '../../server/transfer/interruption.ts'
 import { withProgress } from '../../server/transfer/progress.ts'
 import { Archive, BackupError } from '../backup/archive.ts'
 import { restoreBackup } from '../backup/restore.ts'
@@ -32,6 +33,7 @@ export async function createSnapshot({
 }: SnapshotRequest): Promise<{ readonly bytes: number; readonly tables: number }> {
   const file = resolve(out)
   const folder = await mkdtemp(join(dirname(file), '.snapshot-'))
+  const spare = removeOnSignal(folder)
   try {
     const archive = new Archive(join(folder, 'backup'))
     if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
@@ -46,6 +48,7 @@ export async function createSnapshot({
     return made
   } finally {
     await rm(folder, { recursive: true, force: true })
+    spare()
   }
 }
 

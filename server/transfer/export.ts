@@ -6,7 +6,7 @@
  *                      docs.parquet …         each with its own table's schema: it can be read alone
  */
 
-import { createWriteStream, existsSync, rmSync } from 'node:fs'
+import { createWriteStream, existsSync } from 'node:fs'
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
@@ -16,6 +16,7 @@ import { ConfigError } from '../config/config.ts'
 import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
 import { holdTables, readStorage } from './hold-tables.ts'
+import { removeOnSignal } from './interruption.ts'
 import { columnsChangedByJson } from './json-columns.ts'
 import { needsFinder, withNeeds } from './needs.ts'
 import type { Progress } from './progress.ts'
@@ -162,22 +163,6 @@ export async function exportTables(
     ...(required.length > 0 && { required }),
     ...(isUnsteady ? { isUnsteady } : {}),
   }
-}
-
-const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-
-/** The signal then ends the process as it would have. Gives what calls that off. */
-function removeOnSignal(folder: string): () => void {
-  const spare = (): void => {
-    for (const signal of SIGNALS) process.off(signal, remove)
-  }
-  const remove = (signal: NodeJS.Signals): void => {
-    spare()
-    rmSync(folder, { recursive: true, force: true, maxRetries: 2 })
-    process.kill(process.pid, signal)
-  }
-  for (const signal of SIGNALS) process.on(signal, remove)
-  return spare
 }
 
 function named(tables: readonly Found[], name: string): Found {

@@ -15,6 +15,8 @@ import { join } from 'node:path'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
+import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
+import { checkNothingIsMissing } from '../../storage/engine/missing-files.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
 const COMMAND = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
@@ -150,11 +152,13 @@ test('a restore fills a folder that has to stay: behind a link, with lost+found 
   )
 })
 
-test('a restore removes what a killed one has left beside its new folder', async () => {
-  const parent = join(folder, 'parent')
-  for (const name of ['data', 'other']) mkdirSync(join(parent, `.${name}.restoring-99999999`), { recursive: true })
-  expect(await cli('restore', archive, join(parent, 'data'))).toMatchObject({ code: 0 })
-  expect(readdirSync(parent).sort()).toEqual(['.other.restoring-99999999', 'data'])
+test('no server starts in a new folder while it is restored, and a restore that fails takes it away', async () => {
+  const data = join(folder, 'parent', 'data')
+  const meanwhile = async () => checkNothingIsMissing(data)
+  await expect(restoreBackup(new Archive(archive), undefined, data, undefined, meanwhile)).rejects.toThrow(
+    'a restore into it has not finished',
+  )
+  expect(readdirSync(join(folder, 'parent'))).toEqual([])
 })
 
 test('who may not, and what is not there', async () => {
