@@ -68,3 +68,18 @@ test.each([
   await untilAnswer(a, 'select pg_is_in_recovery()', [[false]])
   expect((await ask(a, 'select n from t order by n')).flat()).toEqual(written.sort((x, y) => x - y))
 })
+
+test('under sync, just after a replica has died, no commit is left in doubt', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary', '--replication', 'sync')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const c = await start('c', '--mode', 'replica', ...following(a))
+  await untilAnswer(a, "select count(*)::int from pg_stat_replication where sync_state = 'sync'", [[2]])
+  await untilAnswer(a, 'select count(*)::int from alopex_nodes where votes', [[3]])
+  const writer = await connect(a)
+  await b.kill()
+  const committed = writer.query('create table t ()')
+  await untilAnswer(c, 'table t', [])
+  await switchOver({ host: '127.0.0.1', port: a.port, user: 'postgres' }, 'c')
+  expect(await committed).toMatchObject({ command: 'CREATE' })
+})

@@ -120,7 +120,7 @@ export class Membership {
     const timeoutMs = this.#options.syncTimeoutMs()
     const now = performance.now()
     const inStep = replicasOf(this.#roster.holders, this.#roster.self).filter((node) => {
-      const isHeard = (this.#options.mesh.silence(node) ?? Number.POSITIVE_INFINITY) < 2 * LOOK_MS
+      const isHeard = this.#isHeard(node)
       const match = this.#roster.group.progress().get(node)?.match ?? 0
       const last = this.#movedOn.get(node)
       if (last === undefined || (isHeard && (match > last.match || this.#roster.group.lagBytes(node) === 0)))
@@ -406,8 +406,26 @@ export class Membership {
           hint: 'It takes a replica with rows that has caught up: select * from alopex_nodes.',
         },
       )
+    await this.#settleLaggards(target)
     this.#handovers++
     await this.#handOver(target).finally(() => this.#handovers--)
+  }
+
+  /** Nobody is given up on during a handover: commits would wait for a silent replica to its end, and the successor's as long again. */
+  async #settleLaggards(target: NodeId): Promise<void> {
+    const { group, self } = this.#roster
+    const { index } = group.last
+    const lags = (node: NodeId): boolean =>
+      node !== target && !(this.#isHeard(node) && (group.progress().get(node)?.match ?? 0) >= index)
+    const end = performance.now() + 2 * this.#options.clusterTimeoutMs()
+    while ([...awaitedBy(this.#roster.agreement, this.#roster.holders, self)].some(lags)) {
+      if (group.leader !== self || performance.now() > end) return
+      await sleep(10)
+    }
+  }
+
+  #isHeard(node: NodeId): boolean {
+    return (this.#options.mesh.silence(node) ?? Number.POSITIVE_INFINITY) < 2 * LOOK_MS
   }
 
   async #handOver(target: NodeId): Promise<void> {
