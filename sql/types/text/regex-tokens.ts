@@ -67,6 +67,7 @@ const ESCAPED_CHARACTERS: Readonly<Record<string, number>> = {
   v: 11,
 }
 const POINT_MAX = 0x7ffffffe // PostgreSQL's limit; what is no character matches nothing
+const LENGTH_MAX = 4_000_000 // the text is taken apart at once, and nothing interrupts that
 
 type Place = 'expression' | 'bound' | 'brackets'
 
@@ -81,6 +82,7 @@ export class TokenReader {
   groups = 0
 
   constructor(text: string, given: RegexFlags) {
+    if (text.length > LENGTH_MAX) throw invalid('regular expression is too complex')
     this.#source = [...text]
     this.flags = this.#prefixes(given)
     this.current = this.#read()
