@@ -5,10 +5,12 @@
 
 import { spawn } from 'node:child_process'
 import { accessSync, constants, existsSync, openSync, readFileSync } from 'node:fs'
+import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
+import { type Config, readConfig } from '../../server/config/config.ts'
 import { isHere } from '../../server/connect.ts'
 import { freePortFrom } from '../free-port.ts'
 import { addNode, addressOf, connected, printStatus, type Status, statusOfPrimary } from './replication.ts'
@@ -107,6 +109,23 @@ async function entranceOf(connection: pg.ClientConfig, say: (line: string) => vo
   return Object.fromEntries(rows.map(({ name, setting }) => [ENTRANCE_VARIABLES.get(name)!, setting]))
 }
 
+/** A replica reads the file and the environment that may be the primary's: what no two nodes can share is given to it anew. */
+async function ownFlags(port: number): Promise<string[]> {
+  const shared = readConfig(['--mode', 'replica', '--primary', 'localhost:1'], process.env, '') as Config
+  const flags = ['--data', `data-${port}`]
+  if (shared.name !== undefined) flags.push('--name', `${hostname()}:${port}`)
+  const { metricsPort: metrics, httpPort: http, grpcPort: grpc, clusterPort: cluster } = shared
+  const taken = new Set([port, metrics, http, grpc, cluster])
+  for (const [name, wanted] of Object.entries({ metrics, http, grpc, cluster })) {
+    if (typeof wanted !== 'number' || wanted === 0) continue
+    let free = wanted
+    while (taken.has(free)) free = await freePortFrom(free + 1)
+    taken.add(free)
+    flags.push(`--${name}-port`, String(free))
+  }
+  return flags
+}
+
 async function startReplica(
   connection: pg.ClientConfig,
   primary: string,
@@ -117,7 +136,7 @@ async function startReplica(
   const log = `data-${port}.log`
   const hadFolder = existsSync(`data-${port}`)
   const output = openSync(log, 'w')
-  const args = [SERVER, '--mode', 'replica', '--primary', primary, '--port', String(port)]
+  const args = [SERVER, '--mode', 'replica', '--primary', primary, '--port', String(port), ...(await ownFlags(port))]
   const child = spawn(process.execPath, args, {
     detached: true,
     stdio: ['ignore', output, output],

@@ -23,7 +23,7 @@ test(
     const files = {
       'tls-cert': certificate,
       'tls-key': key,
-      hba: 'host all alopex all reject\nhost all all all trust\n',
+      hba: 'host all alopex all reject\nhostssl all all all trust\n',
     }
     const flags = Object.entries(files).flatMap(([flag, content]) => {
       writeFileSync(join(folder, flag), content, { mode: 0o600 })
@@ -31,6 +31,7 @@ test(
     })
     const first = { folder: join(folder, 'data'), args: ['--mode', 'primary', ...flags] }
     let primary = await startAlopex(first)
+    writeFileSync(join(folder, 'alopex.toml'), 'data = "data"\nname = "first"\n')
     onTestFinished(async () => {
       for (const pid of started) process.kill(pid, 'SIGKILL')
       await primary.dispose()
@@ -59,7 +60,8 @@ test(
     for (const { address } of status.nodes) {
       const asUser = (user: string) =>
         connectTo({ ...addressOf(address), user, database: 'postgres' }, { PGSSLMODE: 'require' })
-      await (await asUser('postgres')).end()
+      const client = await asUser('postgres')
+      await client.query(`create table "of ${address}" ()`).finally(() => client.end())
       await expect(asUser('alopex')).rejects.toMatchObject({ code: '28000' })
     }
 
@@ -89,7 +91,7 @@ test(
     // The machine restarts.
     process.kill(started.pop()!, 'SIGKILL')
     await primary.kill()
-    primary = await startAlopex({ ...first, port: primary.port })
+    primary = await startAlopex(first)
     expect(await enable(1)).toMatch(/^a replica runs on port \d+.*\n$/)
     expect(await cli('status')).toMatch(/primary +leading/)
   },

@@ -233,7 +233,8 @@ const driver = async (): Promise<typeof pg> => (await import('pg')).default
 const connect = (node: Address, way: Way): Promise<pg.Client> =>
   inMaintenanceDatabase((database) => connectTo(node, database, way), way.database)
 
-async function connectTo({ host, port }: Address, database: string, way: Way): Promise<pg.Client> {
+/** `isTlsAsked`: nodes of one machine do without it, unless the other's HBA rules let nobody in so. */
+async function connectTo({ host, port }: Address, database: string, way: Way, isTlsAsked = false): Promise<pg.Client> {
   const { login, isEncrypted, keys, options, timeoutMs = PIECE_MS } = way
   const bindsChannel = isEncrypted && keys === undefined
   const { Client } = await driver()
@@ -251,7 +252,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
     ...(options === undefined ? {} : { options }),
     ssl:
       keys === undefined
-        ? isEncrypted && { rejectUnauthorized: false }
+        ? (isEncrypted || isTlsAsked) && { rejectUnauthorized: false }
         : { ca: keys.authorities!, cert: keys.certificate as string, key: keys.key as string },
     enableChannelBinding: bindsChannel,
   })
@@ -269,6 +270,13 @@ async function connectTo({ host, port }: Address, database: string, way: Way): P
   } catch (error) {
     await client.end().catch(() => {})
     const { code, message } = error as { code?: string; message: string }
+    if (code === '28000' && message.endsWith('no encryption'))
+      try {
+        return await connectTo({ host, port }, database, way, true)
+      } catch (again) {
+        // Without a code it has no TLS, and the first refusal says more.
+        if ((again as Error).cause !== undefined) throw again
+      }
     const isRefused = code === '28P01' || (code === '28000' && way.isForClient !== true)
     const why =
       isRefused && login !== undefined ? (keys === undefined ? NOT_LET_IN : `${message} (--tls-ca there?)`) : message
