@@ -51,6 +51,7 @@ import { havingAsWhere } from '../subqueries/pushdown.ts'
 import { withoutSingleRows } from '../subqueries/single-rows.ts'
 import { isLongKey } from './computed-below.ts'
 import { withoutConstantKeys } from './constant-keys.ts'
+import { withoutDeadAggregates } from './dead-aggregates.ts'
 import { distinctOrder, distinctPath, distinctWays, orderOfFirstDistinct, withDistinctByKey } from './distinct.ts'
 import {
   addOnce,
@@ -266,7 +267,8 @@ const lockKeys = (query: Query): Expression[] =>
     typmod: -1,
   }))
 
-function planPlain(level: Level, given: Query, planQuery: QueryPlanner): Plan {
+function planPlain(level: Level, written: Query, planQuery: QueryPlanner): Plan {
+  const given = withoutDeadAggregates(level, written)
   const sorted = isGrouped(given) || !isPlainRows(given) ? given : withoutConstantKeys(level, given)
   const { query, context, paths, parts, streamed } = planRows(
     level,
