@@ -1,0 +1,15 @@
+create table t (id int primary key);
+insert into t values (1);
+create function counted() returns bigint as 'select count(*) from t' language sql stable;
+create function one() returns int as 'begin return 1; end' language plpgsql;
+begin;
+declare a cursor for select one(), counted();
+declare b cursor for select counted() where one() = 1;
+declare c cursor with hold for select one(), counted() from (values (1), (2)) v;
+declare d cursor for select one(), counted() union all select 1, counted();
+insert into t values (2), (3);
+fetch all a;
+fetch all b;
+fetch all d;
+commit;
+fetch all c;
