@@ -7,7 +7,7 @@
  */
 
 import { createWriteStream, existsSync } from 'node:fs'
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
@@ -81,8 +81,11 @@ export async function exportTables(
   options: ExportOptions,
   progress: Progress,
 ): Promise<Exported> {
-  const to = resolve(options.to)
-  const format = options.format ?? formatOf(to) ?? 'parquet'
+  const format = options.format ?? formatOf(options.to) ?? 'parquet'
+  // A link may lead to another disk.
+  const to = existsSync(options.to) ? await realpath(options.to) : resolve(options.to)
+  // What cannot be replaced is refused before the work.
+  await isEarlierExport(to)
   await client.query(PLAIN_STYLES)
   const storage = await readStorage(client)
   const all = await tablesOf(client)
@@ -146,7 +149,11 @@ export async function exportTables(
     await sync(partial)
     // For a moment, both the earlier export and the new one lie there.
     spare()
-    if (await isEarlierExport(to)) await rename(to, join(workplace, 'earlier'))
+    if (await isEarlierExport(to)) {
+      const [earlier, next] = [await stat(to), await stat(partial)]
+      if (earlier.isFile() === next.isFile()) await chmod(partial, earlier.mode & 0o777)
+      await rename(to, join(workplace, 'earlier'))
+    }
     await rename(partial, to)
     // A drop box may be written to, and not read.
     await sync(dirname(to)).catch((error: NodeJS.ErrnoException) => error.code === 'EACCES' || Promise.reject(error))
@@ -251,7 +258,10 @@ const sync = (path: string): Promise<unknown> =>
 /** False: nothing is there. Throws for a folder with anything else in it. */
 async function isEarlierExport(to: string): Promise<boolean> {
   if (!existsSync(to)) return false
-  if (!(await stat(to)).isDirectory()) return true
+  const found = await stat(to)
+  if (found.isFile()) return true
+  if (!found.isDirectory())
+    throw new ConfigError(`${to} is a pipe or a device: an export is written to a file or a folder`)
   const present = await readdir(to)
   const schema = present.includes(SCHEMA_FILE)
     ? (JSON.parse(await readFile(join(to, SCHEMA_FILE), 'utf8')) as Partial<FolderSchema>)

@@ -1,0 +1,29 @@
+/** What lies where an export is to go. */
+import { execFileSync } from 'node:child_process'
+import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, onTestFinished, test } from 'vitest'
+import { exportTables } from '../../server/transfer/export.ts'
+import { withClient } from '../../server/transfer/place.ts'
+import { QUIET } from '../../server/transfer/progress.ts'
+
+test('a link is followed, a mode is kept, and a pipe stays', { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-targets-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [file, link, pipe] = [join(folder, 'file'), join(folder, 'link.csv'), join(folder, 'pipe.csv')]
+  writeFileSync(file, 'earlier', { mode: 0o600 })
+  symlinkSync(file, link)
+  execFileSync('mkfifo', [pipe])
+  await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
+    await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
+    await exportTables(client, { to: link }, QUIET)
+    await expect(exportTables(client, { to: pipe }, QUIET)).rejects.toThrow('is a pipe or a device')
+  })
+  expect(readFileSync(file, 'utf8')).toBe('n\n1\n')
+  expect([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink(), statSync(pipe).isFIFO()]).toEqual([
+    0o600,
+    true,
+    true,
+  ])
+})
