@@ -120,6 +120,11 @@ test('a pool at a replica reads what it has written, or heard of', { timeout: LI
     },
     'before an error': (n) =>
       expect(writer.query(`begin; update t set n = ${n}; commit; select 1 / 0`)).rejects.toThrow('division by zero'),
+    notice: (n) =>
+      Promise.all([
+        once(writer, 'notice').then(async () => expect((await reader.query('table t')).rows).toEqual([{ n }])),
+        writer.query(`do $$ begin update t set n = ${n}; commit; raise notice 'done'; perform pg_sleep(0.02); end $$`),
+      ]),
     'another table': (n) => writer.query(`drop table t; create table t as select ${n} as n`),
     notified: (n) =>
       Promise.all([once(listener, 'notification'), elsewhere.query(`update t set n = ${n}; notify changed`)]),
@@ -130,4 +135,15 @@ test('a pool at a replica reads what it has written, or heard of', { timeout: LI
       await write(++n)
       expect((await reader.query('table t')).rows, name).toEqual([{ n }])
     }
+
+  await writer.query('create table u (n int primary key); create sequence s')
+  for (n = 1; n <= 20; n++) {
+    await writer.query("select setval('s', $1)", [n])
+    expect((await reader.query('select last_value::int as n from s')).rows).toEqual([{ n }])
+    await elsewhere.query(`begin; insert into u values (${n})`)
+    const met = writer.query(`insert into u values (${n}) ${n % 2 === 0 ? 'on conflict do nothing' : ''}`)
+    const shown = met.then(String, String).then(() => reader.query('select max(n) as n from u'))
+    await elsewhere.query('commit')
+    expect((await shown).rows).toEqual([{ n }])
+  }
 })

@@ -25,13 +25,13 @@ import {
   HEADER,
   IDLE,
   message,
-  NOTIFICATION,
   OF_PORTAL,
   PARAMETER_STATUS,
   PARSE_COMPLETE,
   READY,
 } from './frames.ts'
 import type { RelayHost } from './host.ts'
+import { News } from './news.ts'
 import { SessionThere } from './session-there.ts'
 import { RelayedStatements } from './statements.ts'
 
@@ -46,6 +46,7 @@ export class Conversation {
   readonly #batches = new Batches()
   readonly #doubts = new Doubts()
   readonly #commits = new CommitWatch()
+  readonly #news = new News()
   readonly statements: RelayedStatements
   readonly there: SessionThere
   /** From the first message that is passed on, until all are answered and no transaction is open there. */
@@ -58,8 +59,6 @@ export class Conversation {
   #cancelling: Promise<boolean> | undefined
   /** The commit that the primary has begun and not answered. */
   #committing: string | undefined
-  /** What is being read tells the client of a commit. */
-  #tellsOfCommit = false
   /** An error was the last answer. */
   #hasFailed = false
   /** The client has had the other node's FATAL error, and no commit is in doubt: there is nothing to add. */
@@ -185,15 +184,15 @@ export class Conversation {
         from = at
         this.#host.tellHolds()
       }
-      if (!this.#isForClient(bytes, at, end)) {
+      if (this.#isForClient(bytes, at, end)) this.#news.hear(bytes, at, end, this.isForGood)
+      else {
         this.#deliver(bytes.subarray(from, at))
         from = end
       }
       at = end
     }
     this.#deliver(from === 0 && at === bytes.length ? bytes : bytes.subarray(from, at))
-    const shown = this.#tellsOfCommit ? this.#passage.untilShownToAll() : undefined
-    this.#tellsOfCommit = false
+    const shown = this.#news.take() ? this.#passage.untilShownToAll() : undefined
     if (shown !== undefined) this.#host.output.holdBack(shown)
     this.#host.output.flush()
     if (!this.#mayCommit) this.#stopWaiting?.()
@@ -220,7 +219,6 @@ export class Conversation {
     if (type === PARSE_COMPLETE || type === CLOSE_COMPLETE) return this.#doubts.completed()
     if (type === PARAMETER_STATUS) return this.#parameter(bytes.toString('utf8', at + HEADER, end - 1))
     if (type === ERROR) return this.#error(bytes.subarray(at, end).includes(FATAL))
-    if (type === NOTIFICATION) this.#tellsOfCommit = true
     if (type === COPY_IN) {
       this.#doubts.loseCount()
       this.#batches.copyBegins()
@@ -230,7 +228,6 @@ export class Conversation {
 
   /** This and the next two say whether the message is for the client. */
   #ready(isInBlock: boolean): boolean {
-    if (this.#committing !== undefined) this.#tellsOfCommit = true
     this.#committing = undefined
     this.#batches.ready()
     this.#doubts.ready(this.#batches.sent, this.#batches.owed)
@@ -253,7 +250,10 @@ export class Conversation {
     const [name, value] = text.split('\0')
     if (name === 'client_encoding') this.#host.encodingChanged(value!)
     if (name === LEFTOVERS) this.isForGood = this.hasStateThere = true
-    if (name === COMMITTING) this.#committing = value
+    if (name === COMMITTING) {
+      this.#committing = value
+      this.#news.isCommitting = true
+    }
     if (name === SIGNATURE) this.#doubts.learn(JSON.parse(value!) as Signature)
     if (name === EMPTY_SETTING) this.there.declareSetting(value!)
     return name !== LEFTOVERS && name !== EMPTY_SETTING && name !== COMMITTING && name !== SIGNATURE
