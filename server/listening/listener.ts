@@ -188,13 +188,16 @@ class PgListener implements Listener {
     const goodbye = sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' })
     const until = Date.now() + graceMs
     if (this.#isBackground) {
-      for (const connection of this.#running) connection.terminateAfterTransaction(goodbye, graceMs)
+      for (const connection of this.#running) connection.terminateWhenReady(goodbye, graceMs, true)
       const transactionsUntil = Math.min(until, Date.now() + TRANSACTION_MS)
       while (this.#running.size > 0 && Date.now() < transactionsUntil) await delay(10)
     }
-    for (const connection of this.#running) connection.terminate(goodbye, graceMs)
+    for (const connection of this.#running) connection.terminateWhenReady(goodbye, graceMs, false)
     while (this.#running.size > 0 && Date.now() < until) await delay(10)
-    for (const connection of this.#running) connection.interrupt()
+    for (const connection of this.#running) {
+      connection.terminate(goodbye, 0)
+      connection.interrupt()
+    }
     const last = Date.now() + CLOSE_MS
     while (this.#running.size > 0 && Date.now() < last) await delay(10)
     for (const socket of this.#sockets) socket.destroy()

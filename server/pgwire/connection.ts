@@ -105,8 +105,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
   /** 'closing' after the message that is being answered; 'closed' when nothing more goes in or out. */
   #state: 'open' | 'closing' | 'closed' = 'open'
   #farewell: SqlError | undefined
-  /** It ends with this error when its transaction does. */
-  #afterTransaction: SqlError | undefined
+  #ending: { readonly error: SqlError; readonly lastAnswersMs: number; readonly awaitsBlock: boolean } | undefined
   #stopWaitingForClient: (() => void) | undefined
   #message = 0
   #copy: CopySource | undefined
@@ -274,6 +273,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
       this.#absence?.answer(!this.#skipping && this.#reader.backlog === 0 && this.#isAnswered)
       this.#output.flushDue()
       this.#unpause()
+      if (this.#ending !== undefined) this.#endIfDue(this.#isAnswered)
     }
   }
 
@@ -522,8 +522,7 @@ export class Connection implements CopyHost, Lendable, Pumped {
     if (this.#holds !== undefined) this.#tellHolds()
     messages.readyForQuery(this.#output.to, this.#session!.transactionStatus)
     this.#output.due()
-    if (this.#afterTransaction !== undefined && this.#session!.transactionStatus === 'I')
-      this.terminate(this.#afterTransaction)
+    if (this.#ending !== undefined) this.#endIfDue(true)
     if (this.#untilOffer > 0 && this.#absence === undefined && --this.#untilOffer === 0)
       this.#untilOffer = this.#session!.offer?.(this) ?? 0
   }
@@ -687,12 +686,22 @@ export class Connection implements CopyHost, Lendable, Pumped {
     } else this.#endWhenAnswered(farewell)
   }
 
-  /** As `terminate`, but a transaction that has begun here goes on first. */
-  terminateAfterTransaction(error: SqlError, lastAnswersMs: number): void {
-    const isUnderWay =
-      this.#busy || (this.#message !== 0 && !this.#isAnswered) || this.#session?.transactionStatus !== 'I'
-    if (isUnderWay && this.#relay === undefined) this.#afterTransaction = error
-    else this.terminate(error, lastAnswersMs)
+  /**
+   * As `terminate`, but what has come up to the next Sync is answered first: a statement commits only there. `awaitsBlock`: so is the rest
+   * of a transaction that runs on this node.
+   */
+  terminateWhenReady(error: SqlError, lastAnswersMs: number, awaitsBlock: boolean): void {
+    this.#ending = { error, lastAnswersMs, awaitsBlock }
+    if (!this.#busy) this.#endIfDue(this.#message === 0 || this.#isAnswered)
+  }
+
+  /** At a ReadyForQuery, or when the client has sent no more. */
+  #endIfDue(isAnswered: boolean): void {
+    const { error, lastAnswersMs, awaitsBlock } = this.#ending!
+    const isOpen = !isAnswered || this.#session?.transactionStatus !== 'I'
+    if (awaitsBlock && isOpen && this.#relay?.hasPassedOn !== true) return
+    this.#ending = undefined
+    this.terminate(error, lastAnswersMs)
   }
 
   /** What was passed on to the primary may commit there, whatever becomes of the session here. */
