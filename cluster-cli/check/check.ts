@@ -42,7 +42,7 @@ export async function* check(
   seconds: number,
   signal: AbortSignal,
 ): AsyncIterable<Verdict> {
-  const run = new Run(await nodesOf(connection), `alopex_check_${randomBytes(4).toString('hex')}`)
+  const run = new Run(await nodesOf(connection), `alopex_check_${randomBytes(4).toString('hex')}`, signal)
   for (const level of LEVELS)
     for (let leftMs = (seconds * 1000) / LEVELS.length; leftMs > 0 && !signal.aborted; ) {
       await run.makeTables()
@@ -72,8 +72,10 @@ class Run {
   readonly #nodes: readonly pg.ClientConfig[]
   readonly #schema: string
   readonly #setUp: string
+  readonly #signal: AbortSignal
 
-  constructor(nodes: readonly pg.ClientConfig[], schema: string) {
+  constructor(nodes: readonly pg.ClientConfig[], schema: string, signal: AbortSignal) {
+    this.#signal = signal
     this.#nodes = nodes
     this.#schema = schema
     this.#setUp = `set search_path = ${schema}; set alopex.read_from = 'primary'`
@@ -149,7 +151,10 @@ class Run {
       try {
         return void (await connected(this.#nodes[turn % this.#nodes.length]!, work))
       } catch (error) {
-        if (!isPassing(error) || performance.now() > end) throw error
+        const hasAskedAll = turn + 1 >= this.#nodes.length
+        if (!isPassing(error) || performance.now() > end || (hasAskedAll && this.#signal.aborted)) throw error
+        if (turn + 1 === this.#nodes.length)
+          process.stderr.write(`waiting up to ${PATIENCE_MS / 1000} s for a node: ${(error as Error).message}\n`)
         await sleep(PAUSE_MS)
       }
     }

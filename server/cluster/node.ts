@@ -29,7 +29,7 @@ import type {
   ReplicationPolicy,
   Signal,
 } from '../../sql/session/nodes/cluster.ts'
-import { changingShape, cutStore } from '../../sql/session/nodes/cluster.ts'
+import { A_WITNESS, changingShape, cutStore } from '../../sql/session/nodes/cluster.ts'
 import { toSqlError } from '../../sql/session/sqlstate-of.ts'
 import { type SqlError, sqlError } from '../../sql/types/error.ts'
 import { type Engine, EngineError } from '../../storage/engine/engine.ts'
@@ -215,7 +215,7 @@ export class Node implements Cluster {
     await this.#enter(isNew && !isCopy, snapshot)
     if (!this.#options.isProgram) warnOfOtherHost(this.#roster.contacts(), this.#self, this.#contact, log)
     if (this.#isWitness) {
-      this.database.absence = sqlError('57P03', 'this node is a witness: it votes, and has no data', {
+      this.database.absence = sqlError('57P03', A_WITNESS, {
         severity: 'FATAL',
         hint: 'Connect to another node of the cluster.',
       })

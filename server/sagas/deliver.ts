@@ -2,6 +2,7 @@
 import { request as plainRequest } from 'node:http'
 import { request as secureRequest } from 'node:https'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { A_WITNESS } from '../../sql/session/nodes/cluster.ts'
 
 const ANSWER_MS = 10_000
 const ANSWER_BYTES_MAX = 64 * 1024
@@ -87,5 +88,6 @@ function deliveryOf(status: number, text: string): Delivery {
     ?.replace(/\\(["\\])/g, '$1')
   const why = message ?? (status < 300 ? 'it gave no record_hash, as a ledger would' : undefined)
   const error = `the target answered ${status}${why === undefined ? '' : `: ${why}`}`
-  return { kind: status >= 300 && status < 500 ? 'refused' : 'unknown', error }
+  const isRefused = (status >= 300 && status < 500) || message === A_WITNESS
+  return { kind: isRefused ? 'refused' : 'unknown', error }
 }

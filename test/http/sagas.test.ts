@@ -15,6 +15,7 @@ import { restoreBackup } from '../../cluster-cli/backup/restore.ts'
 import { takeBackup } from '../../cluster-cli/backup/take.ts'
 import { deliver } from '../../server/sagas/deliver.ts'
 import { payloadOf } from '../../server/sagas/payload.ts'
+import { A_WITNESS } from '../../sql/session/nodes/cluster.ts'
 import { basic, cli, http, sql, urlOf } from '../support/doors.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
@@ -465,4 +466,17 @@ test('one is taken up where sessions only read by default', async () => {
   await expect
     .poll(() => sql(first, 'select state from alopex.sagas', guarded), { timeout: 20_000 })
     .toEqual([['committed']])
+})
+
+test('a witness has certainly not taken a step', async () => {
+  const witness = createServer((_, response) =>
+    response.writeHead(503).end(JSON.stringify({ error: { code: '57P03', message: A_WITNESS } })),
+  ).listen(0, '127.0.0.1')
+  await once(witness, 'listening')
+  onTestFinished(() => void witness.close())
+  const { json } = await saga([
+    step(urlOf(second)),
+    step(`http://127.0.0.1:${(witness.address() as AddressInfo).port}`),
+  ])
+  expect(json.state).toBe('compensated')
 })

@@ -414,11 +414,13 @@ export class Membership {
   /** Nobody is given up on during a handover: commits would wait for a silent replica to its end, and the successor's as long again. */
   async #settleLaggards(target: NodeId): Promise<void> {
     const { group, self } = this.#roster
+    const awaited = (): NodeId[] => [...awaitedBy(this.#roster.agreement, this.#roster.holders, self)]
+    if (awaited().length === 0) return
     const { index } = group.last
     const lags = (node: NodeId): boolean =>
       node !== target && !(this.#isHeard(node) && (group.progress().get(node)?.match ?? 0) >= index)
     const end = performance.now() + 2 * this.#options.clusterTimeoutMs()
-    while ([...awaitedBy(this.#roster.agreement, this.#roster.holders, self)].some(lags)) {
+    while (awaited().some(lags)) {
       if (group.leader !== self || performance.now() > end) return
       await sleep(10)
     }

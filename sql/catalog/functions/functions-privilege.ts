@@ -289,6 +289,11 @@ function itemOf(c: CatalogCallContext, text: string) {
   return parseAclItem(plain)
 }
 
+function textsOf({ elements }: ArrayValue): readonly string[] {
+  if (elements.includes(null)) throw sqlError('22004', 'ACL arrays must not contain null values')
+  return elements as readonly string[]
+}
+
 const EXPLODED = [OID.oid, OID.oid, OID.text, OID.bool]
 
 export const PRIVILEGE_FUNCTIONS: FunctionTable = {
@@ -306,8 +311,8 @@ export const PRIVILEGE_FUNCTIONS: FunctionTable = {
   aclexplode: set((call) => (acl: ArrayValue) => {
     const c = contextOf(call)
     const rows: RecordValue[] = []
-    for (const text of acl.elements) {
-      const item = itemOf(c, text as string)
+    for (const text of textsOf(acl)) {
+      const item = itemOf(c, text)
       for (const letter of ACL_LETTERS) {
         if (!item.privileges.includes(letter)) continue
         rows.push(
@@ -342,8 +347,8 @@ export const PRIVILEGE_FUNCTIONS: FunctionTable = {
   aclitem_eq: fromCatalog((_, a: string, b: string) => a === b),
   aclcontains: fromCatalog((c, acl: ArrayValue, text: string) => {
     const wanted = itemOf(c, text)
-    return acl.elements.some((each) => {
-      const item = itemOf(c, each as string)
+    return textsOf(acl).some((each) => {
+      const item = itemOf(c, each)
       return (
         item.grantee === wanted.grantee &&
         item.grantor === wanted.grantor &&

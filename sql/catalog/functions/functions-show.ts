@@ -537,6 +537,7 @@ export const SHOW_FUNCTIONS: FunctionTable = {
   pg_options_to_table: set(
     () => (options: ArrayValue) =>
       options.elements.map((option) => {
+        if (option === null) throw sqlError('22004', 'null array element not allowed in this context')
         const text = String(option)
         const equals = text.indexOf('=')
         const [name, value] = equals < 0 ? [text, null] : [text.slice(0, equals), text.slice(equals + 1)]

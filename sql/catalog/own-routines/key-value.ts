@@ -111,6 +111,8 @@ BEGIN
   IF nodes <= 1 THEN RETURN; END IF;
   IF alopex_is_distributed() THEN
     PERFORM alopex_require_copies('alopex.kv', nodes);
+  ELSIF pg_is_in_recovery() THEN
+    RAISE read_only_sql_transaction USING MESSAGE = 'cannot write with a quorum in a read-only transaction';
   ELSE
     -- Fails before anything is written, where it would afterwards.
     PERFORM pg_current_wal_lsn();

@@ -26,7 +26,7 @@ const withOperand = (e: Expression, operand: Expression): Expression =>
 export function withoutDeadAggregates({ shared }: Level, query: Query): Query {
   if (!query.hasAggregates && query.windows.length === 0) return query
   /** undefined: it is no constant. */
-  const valueOf = (e: Expression): unknown => {
+  const constantOf = (e: Expression): unknown => {
     const folded = some(e, isOverRows) ? e : shared.fold(e)
     return folded.kind === 'const' ? folded.value : undefined
   }
@@ -35,16 +35,16 @@ export function withoutDeadAggregates({ shared }: Level, query: Query): Query {
     if (isOverRows(given) || !some(given, isOverRows)) return given
     const e = mapChildren(given, pruned)
     if (e.kind === 'coalesce') {
-      const last = e.args.findIndex((arg) => (valueOf(arg) ?? null) !== null)
+      const last = e.args.findIndex((arg) => (constantOf(arg) ?? null) !== null)
       return last < 0 ? e : { ...e, args: e.args.map((arg, at) => (at > last ? dead(arg) : arg)) }
     }
     if (e.kind === 'and' || e.kind === 'or')
-      return e.args.some((arg) => valueOf(arg) === (e.kind === 'or')) ? dead(e) : e
+      return e.args.some((arg) => constantOf(arg) === (e.kind === 'or')) ? dead(e) : e
     if (e.kind !== 'case') return e
     let isDecided = false
     const whens = e.whens.map(({ when, then }) => {
       if (isDecided) return { when: dead(when), then: dead(then) }
-      const value = valueOf(e.arg === undefined ? when : withOperand(when, e.arg))
+      const value = constantOf(e.arg === undefined ? when : withOperand(when, e.arg))
       isDecided = value === true
       return { when, then: value === false || value === null ? dead(then) : then }
     })

@@ -17,6 +17,9 @@ export const cutStore = (): SqlError =>
     hint: 'SELECT alopex_merge() takes all cuts away. A server that is started with --mode cluster takes other nodes.',
   })
 
+/** What it answers to all who want more than its state. */
+export const A_WITNESS = 'this node is a witness: it votes, and has no data'
+
 export const changingShape = (): SqlError =>
   sqlError('57P03', 'this node takes no writes now', {
     detail: 'Its part in the cluster is being changed, or it was removed.',
