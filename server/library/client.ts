@@ -143,8 +143,8 @@ export class Client extends pg.Client implements Target {
   /** What has failed so was never begun, and the session held nothing: it has ended just before, and another can take its place. */
   hasMissed(error: unknown): boolean {
     if (this.#local !== undefined || this.#held !== undefined || this.isInTransaction) return false
-    const { code, detail, message } = error as pg.DatabaseError
-    return (code === '57P01' && detail === AT_REST) || code === 'EPIPE' || message === UNSENT
+    const { severity, code, detail, message } = error as pg.DatabaseError
+    return (severity === 'FATAL' && detail === AT_REST) || code === 'EPIPE' || message === UNSENT
   }
 
   run(text: string, values: Values, isSingle = false): Promise<Outcome> {

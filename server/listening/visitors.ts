@@ -96,14 +96,16 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
   }
 }
 
+const CLEARINGS_MAX = 100
+
 /** Somebody may knock in the midst of it, and Node's own retries do not look into the folder again. */
 function clearAway(folder: string): void {
-  for (;;)
+  for (let tries = 1; ; tries++)
     try {
       rmSync(folder, { recursive: true, force: true })
       return
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY') throw error
+      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || tries === CLEARINGS_MAX) throw error
     }
 }
 

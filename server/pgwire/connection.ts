@@ -56,6 +56,7 @@ import { callFunction } from './function-call.ts'
 import * as messages from './messages.ts'
 import { readInto } from './read-buffer.ts'
 import { Body, type FrameReader, MessageError } from './reader.ts'
+import { OF_PORTAL } from './relay/frames.ts'
 import { Relay } from './relay/relay.ts'
 import { type CopyHost, IdleSink, WireSink } from './sink.ts'
 import { Strand } from './strand.ts'
@@ -687,12 +688,13 @@ export class Connection implements CopyHost, Lendable, Pumped {
   }
 
   /**
-   * As `terminate`, but what has come up to the next Sync is answered first: a statement commits only there. `awaitsBlock`: so is the rest
+   * As `terminate`, but a running statement gets the Sync that follows it: it commits only there. `awaitsBlock`: so is the rest
    * of a transaction that runs on this node.
    */
   terminateWhenReady(error: SqlError, lastAnswersMs: number, awaitsBlock: boolean): void {
     this.#ending = { error, lastAnswersMs, awaitsBlock }
-    if (!this.#busy) this.#endIfDue(this.#message === 0 || this.#isAnswered)
+    const isLastOfBatch = this.#busy && this.#reader.typeBehind(OF_PORTAL) === SYNC
+    if (!this.#busy || !(awaitsBlock || isLastOfBatch)) this.#endIfDue(this.#message === 0 || this.#isAnswered)
   }
 
   /** At a ReadyForQuery, or when the client has sent no more. */

@@ -6,8 +6,20 @@
  *                      docs.parquet …         each with its own table's schema: it can be read alone
  */
 
-import { createWriteStream, existsSync } from 'node:fs'
-import { chmod, mkdir, mkdtemp, readdir, readFile, realpath, rename, rm, stat, writeFile } from 'node:fs/promises'
+import { createWriteStream, existsSync, lstatSync } from 'node:fs'
+import {
+  chmod,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  realpath,
+  rename,
+  rm,
+  stat,
+  writeFile,
+} from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
@@ -82,10 +94,9 @@ export async function exportTables(
   progress: Progress,
 ): Promise<Exported> {
   const format = options.format ?? formatOf(options.to) ?? 'parquet'
-  // A link may lead to another disk.
-  const to = existsSync(options.to) ? await realpath(options.to) : resolve(options.to)
   // What cannot be replaced is refused before the work.
-  await isEarlierExport(to)
+  await isEarlierExport(resolve(options.to))
+  const to = await behindLinks(resolve(options.to))
   await client.query(PLAIN_STYLES)
   const storage = await readStorage(client)
   const all = await tablesOf(client)
@@ -171,6 +182,14 @@ export async function exportTables(
     ...(isUnsteady ? { isUnsteady } : {}),
   }
 }
+
+/** A link may lead to another disk, and to a file that is not there yet. */
+async function behindLinks(path: string, links = 0): Promise<string> {
+  if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return path
+  if (links === LINKS_MAX) throw new ConfigError(`${path} is a link that leads in a circle`)
+  return await behindLinks(resolve(await realpath(dirname(path)), await readlink(path)), links + 1)
+}
+const LINKS_MAX = 40
 
 function named(tables: readonly Found[], name: string): Found {
   const found = tablesCalled(tables, name)

@@ -715,9 +715,13 @@ export function waitsInPlace({ query, planned }: PreparedQuery, catalog: Catalog
 export function callsInPlace({ planned }: PreparedQuery, catalog: Catalog): boolean {
   const { plan, writes } = planned
   const top = plan.kind === 'limit' ? plan.input : plan
-  if (top.kind !== 'project' || writes.length > 0) return false
+  if ((top.kind !== 'project' && top.kind !== 'result') || writes.length > 0) return false
   const mayWait = (tree: unknown): boolean => callsRoutine(tree, catalog) === 'volatile' || callsOne(tree, WAITING)
-  if (mayWait(top.input) || (plan.kind === 'limit' && mayWait([plan.limit, plan.offset]))) return false
+  if (
+    mayWait(top.kind === 'project' ? top.input : top.filter) ||
+    (plan.kind === 'limit' && mayWait([plan.limit, plan.offset]))
+  )
+    return false
   return (
     callsRoutine(top.targets, catalog) === 'volatile' &&
     !top.targets.some((target) => some(target, (node) => node.kind === 'subplan' && mayWait(node)))

@@ -18,9 +18,11 @@ test('a link is followed, a mode is kept, and a pipe stays', { timeout: 60_000 }
   await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
     await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
     await exportTables(client, { to: link }, QUIET)
+    symlinkSync('later', join(folder, 'ahead.csv'))
+    await exportTables(client, { to: join(folder, 'ahead.csv') }, QUIET)
     await expect(exportTables(client, { to: pipe }, QUIET)).rejects.toThrow('is a pipe or a device')
   })
-  expect(readFileSync(file, 'utf8')).toBe('n\n1\n')
+  for (const each of [file, join(folder, 'later')]) expect(readFileSync(each, 'utf8')).toBe('n\n1\n')
   expect([statSync(file).mode & 0o777, lstatSync(link).isSymbolicLink(), statSync(pipe).isFIFO()]).toEqual([
     0o600,
     true,

@@ -270,7 +270,7 @@ async function connectTo({ host, port }: Address, database: string, way: Way, is
   } catch (error) {
     await client.end().catch(() => {})
     const { code, message } = error as { code?: string; message: string }
-    if (code === '28000' && message.endsWith('no encryption'))
+    if (code === '28000' && message.endsWith('no encryption') && !isTlsAsked && !isEncrypted && keys === undefined)
       try {
         return await connectTo({ host, port }, database, way, true)
       } catch (again) {

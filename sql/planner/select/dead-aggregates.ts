@@ -4,17 +4,17 @@
  *
  *     CASE WHEN 'text' = 'number' THEN sum(x::int)::text ELSE max(x) END
  *
- * They become NULL. All else keeps its form, by which the keys of groups are found.
+ * Their branches become NULL. All else keeps its form, by which the keys of groups are found.
  */
 import { standingFor } from '../../plan/collation.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
-import { mapChildren, rewrite, some } from '../../plan/walk.ts'
+import { mapChildren, some } from '../../plan/walk.ts'
 import type { Level } from '../level.ts'
 
 const isOverRows = (e: Expression): boolean => (e.kind === 'aggregate' && e.level === 0) || e.kind === 'window'
-const nullFor = (e: Expression): Expression =>
-  standingFor(e, { kind: 'const', value: null, type: e.type, typmod: e.typmod })
+const dead = (e: Expression): Expression =>
+  some(e, isOverRows) ? standingFor(e, { kind: 'const', value: null, type: e.type, typmod: e.typmod }) : e
 /** Through the comparison and its casts. Other kinds of expressions have operands of their own. */
 const withOperand = (e: Expression, operand: Expression): Expression =>
   e.kind === 'case-test'
@@ -30,7 +30,6 @@ export function withoutDeadAggregates({ shared }: Level, query: Query): Query {
     const folded = some(e, isOverRows) ? e : shared.fold(e)
     return folded.kind === 'const' ? folded.value : undefined
   }
-  const dead = (e: Expression): Expression => rewrite(e, (node) => (isOverRows(node) ? nullFor(node) : node))
   const pruned = (given: Expression): Expression => {
     if (isOverRows(given) || !some(given, isOverRows)) return given
     const e = mapChildren(given, pruned)
@@ -38,8 +37,10 @@ export function withoutDeadAggregates({ shared }: Level, query: Query): Query {
       const last = e.args.findIndex((arg) => (constantOf(arg) ?? null) !== null)
       return last < 0 ? e : { ...e, args: e.args.map((arg, at) => (at > last ? dead(arg) : arg)) }
     }
-    if (e.kind === 'and' || e.kind === 'or')
-      return e.args.some((arg) => constantOf(arg) === (e.kind === 'or')) ? dead(e) : e
+    if (e.kind === 'and' || e.kind === 'or') {
+      const value = e.kind === 'or'
+      return e.args.some((arg) => constantOf(arg) === value) ? { kind: 'const', value, type: e.type, typmod: -1 } : e
+    }
     if (e.kind !== 'case') return e
     let isDecided = false
     const whens = e.whens.map(({ when, then }) => {

@@ -5,11 +5,9 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import { hasEffects, hasEffectsInSubquery, modifies } from '../../executor/effects.ts'
-import { isRunBySession } from '../../executor/expression/functions.ts'
 import { inputsOf } from '../../plan/inputs.ts'
 import type { Plan } from '../../plan/plan.ts'
 import type { Query } from '../../plan/query.ts'
-import { nodesOf } from '../../plan/walk.ts'
 import { asksSession, everyPart, runsElsewhere } from '../../planner/exchange/portable.ts'
 import { subplansOf } from '../../planner/explain/explain.ts'
 import type { Value } from '../../types/value.ts'
@@ -69,14 +67,6 @@ export function runsOnDemand(prepared: PreparedQuery, catalog: Catalog): boolean
   if (prepared.suspends || prepared.unpopulated !== undefined || modifies(plan)) return false
   return hasEffects(plan, catalog) ? !hasEffectsInSubquery(plan, catalog) : looksLate(prepared, catalog)
 }
-
-/** It calls a user's function that reads at its caller's snapshot. */
-export const readsByFunctions = ({ planned, callsRoutine }: PreparedQuery, catalog: Catalog): boolean =>
-  callsRoutine &&
-  nodesOf(planned.plan).some((node) => {
-    const row = node.kind === 'call' ? catalog.function(node.function) : undefined
-    return row !== undefined && row.volatility !== 'v' && isRunBySession(row)
-  })
 
 const holdsRows = (index: Oid, catalog: Catalog): boolean => catalog.relation(index)?.index?.clustered === true
 

@@ -31,15 +31,7 @@ import { callsInPlace, fittedTo, type PreparedQuery, refuseGiven, replanned, typ
 import type { Marked } from '../transaction.ts'
 import { define } from '../utility.ts'
 import type { UtilityCall } from '../utility-call.ts'
-import {
-  forFirstRows,
-  mayBeReadLater,
-  readsByFunctions,
-  readsTransitions,
-  runsOnDemand,
-  scans,
-  scrollsUnasked,
-} from './cursor-plans.ts'
+import { forFirstRows, mayBeReadLater, readsTransitions, runsOnDemand, scans, scrollsUnasked } from './cursor-plans.ts'
 import { innerQuery, rowSink } from './query.ts'
 
 const OPTION = { binary: 1, scroll: 2, noScroll: 4, hold: 32 } as const
@@ -229,7 +221,7 @@ function declare(
         (!isFleeting || hasEffects(plan, session.catalog))
       if (strength !== undefined || callsOnFetch || onDemand) cursor.view = await session.runner.openPortal(portal)
       else if (opens === 1) await openScans(session, portal, call.sink)
-      else if (opens > 1 || readsByFunctions(prepared, session.catalog)) await readAll(session, portal, call.sink)
+      else if (opens > 1) await readAll(session, portal, call.sink)
       if (cursor.keys.length > 0) {
         // A plan that scans nothing has not begun it.
         const txn = session.transaction.ensure()

@@ -17,3 +17,6 @@ select pg_collation_for(case when false then max(x collate "C") else 'a' end) fr
 select g, case when false then sum(1 / n) else grouping(g) end from s group by rollup (g) order by 1;
 select distinct case when false then sum(sum(1 / n)) over () else 5 end from s group by g;
 select (select case when false then sum(1 / i.n) else count(*) + o.g end from s i) from s o order by 1;
+select g from s group by g having 10 / coalesce(sum(n), 0) > 1 or 1 = 1 order by g;
+select g from s group by g having ln(coalesce(sum(n), 0)) > 1 and 1 = 0;
+select case 1 when 2 then coalesce(max(x), '')::int else 0 end from s;
