@@ -167,6 +167,8 @@ export class Client extends pg.Client implements Target {
   }
 
   async #send(text: string, values: Values, isSingle: boolean): Promise<Outcome> {
+    // Unlike a connection that breaks under way, this leaves no doubt.
+    if (this.hasEnded) throw Object.assign(new Error(UNSENT), { code: '08003' })
     const given = values.length === 0 ? [] : await withVectors(this, text, values)
     const query = { text, values: given, ...(isSingle && { queryMode: 'extended' }) }
     const result: pg.QueryResult | pg.QueryResult[] = await this.query(query)

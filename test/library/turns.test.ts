@@ -35,14 +35,19 @@ test.each(Object.keys(WAYS))('a guest goes on while hosts end: %s', { timeout: L
   expect(await counted.finally(() => host.close())).toEqual([{ rows: written, different: written }])
 })
 
-test('a statement that outlasts the time for transactions still commits', { timeout: LIMIT_MS }, async () => {
+test('a statement outlasts the time for transactions; an idle one does not', { timeout: LIMIT_MS }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-turns-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const [host, guest] = [await Database.open(folder), await Database.open(folder)]
   await host.execute('create table t (n int)')
   const written = guest.execute('insert into t select 1 from pg_sleep($1)', [3])
   await expect.poll(() => host.query("select from pg_stat_activity where wait_event = 'PgSleep'")).toHaveLength(1)
-  await host.close()
+  const idle = guest.transaction(async (tx) => {
+    await tx.execute('insert into t values (2)')
+    await host.close()
+    await written
+  })
+  await expect(idle).rejects.toMatchObject({ code: '08003' })
   expect(await written).toBe(1)
   expect(await guest.query('table t').finally(() => guest.close())).toEqual([{ n: 1 }])
 })
