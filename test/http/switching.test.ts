@@ -140,3 +140,17 @@ test('what is renamed during the switch is as before afterwards', { timeout: LIM
   expect(await ask(a, 'select count(*)::int from v')).toEqual([[4]])
   expect(await ask(a, SYNCING)).toEqual([])
 })
+
+test('an open transaction on another peer holds the way back up, and is named', { timeout: LIMIT_MS }, async () => {
+  const { a, b } = await pair('create sequence s; create table t (n int primary key)')
+  await switchTo('ap', a, b)
+  const writer = await connect(b)
+  await writer.query('begin; insert into t values (1)')
+  await expect(ask(a, "select alopex_set_consistency('cp')")).rejects.toMatchObject({
+    code: '55P03',
+    hint: expect.stringContaining('An open transaction'),
+  })
+  await untilWriting('ap', a, b)
+  await writer.query('commit')
+  await untilAnswer(a, 'table t', [[1]])
+})

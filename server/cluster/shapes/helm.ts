@@ -150,7 +150,9 @@ export class Helm {
         if (this.#peers === undefined) throw changingShape()
         this.#freezes++
         this.#note({ isFrozen: true })
-        return this.#refusePrepared().then(() => this.#peers!.drain())
+        return this.#refusePrepared()
+          .then(() => this.#peers!.drain())
+          .catch((error: unknown) => Promise.reject(asSqlError(error)))
       default:
         throw sqlError('22023', 'this node knows no such request')
     }
@@ -678,7 +680,10 @@ export class Helm {
 /** Of a session that the server has opened for itself. */
 function asSqlError(error: unknown): unknown {
   const { code, message, detail } = error as { code?: string; message: string; detail?: string }
-  return error instanceof SqlError || code?.length !== 5 ? error : sqlError(code, message, { detail })
+  if (error instanceof SqlError || code?.length !== 5) return error
+  const hint =
+    code === '55P03' ? 'An open transaction holds the change up: see pg_stat_activity on each node.' : undefined
+  return sqlError(code, message, { detail, hint })
 }
 
 const addedAs = (known: Identity | undefined): Pick<Identity, 'addedAt'> =>
