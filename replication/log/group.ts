@@ -136,6 +136,7 @@ export class Group {
       stepsDownWhenRemoved: true,
       sendsTogether: true,
       heartbeatsOvertake: true,
+      hasLease: () => this.#leads && this.#leases.isValid,
     })
     this.#commits = new Commits(this.#raft)
     this.#rows = new Rows(this.#commits)

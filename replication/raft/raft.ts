@@ -63,6 +63,8 @@ export interface RaftOptions {
   readonly sendsTogether?: boolean
   /** A heartbeat's answer is no sign that the entries sent before it were lost. */
   readonly heartbeatsOvertake?: boolean
+  /** The host knows that no other leader answers anybody now: another member's read needs no round of heartbeats. */
+  readonly hasLease?: () => boolean
   /** Tests only: believe every change of members. */
   readonly believesChanges?: boolean
 }
@@ -812,6 +814,7 @@ export class Raft {
     // Also a single voter: it may have died before it noted what was committed.
     if (this.log.termAt(committed) !== this.term) this.#earlyReads.push({ from, id })
     else if (voters.size === 1 && voters.has(this.id) && !isJoint(this.members)) this.#answerRead(from, id, committed)
+    else if (from !== this.id && this.#options.hasLease?.() === true) this.#answerRead(from, id, committed)
     else if (this.#reads.add({ from, id, index: committed })) this.#sendHeartbeats()
   }
   #answerRead(from: NodeId, id: number, index: number): void {

@@ -163,6 +163,32 @@ test('a leader that is cut off stops answering before another one begins', async
   await expect(asked).rejects.toMatchObject({ reason: { kind: 'not-leader' } })
 })
 
+test("a follower catches up by its leader's lease, and not once that is over", async () => {
+  await three()
+  nodes[0]!.group.campaign()
+  const first = await leader()
+  const follower = nodes.find((node) => node !== first)!
+  const kv = await kvOf(first)
+  // No round of heartbeats can end.
+  isSent = ({ kind }) => kind !== 'heartbeat-answer'
+  for (let round = 0; round < 10; round++) {
+    await put(kv, 'a', `${round}`)
+    const { index } = first.group.last
+    await follower.group.readBarrier()
+    expect(follower.group.applied).toBeGreaterThanOrEqual(index)
+  }
+  isSent = ({ kind }) => kind !== 'heartbeat-answer' && kind !== 'lease-answer'
+  await until(() => !first.group.surelyLeads || undefined)
+  const answers = vi.fn()
+  isSent = ({ kind }) => {
+    if (kind === 'read-answer') answers()
+    return kind === 'read'
+  }
+  readMs = 300
+  await expect(follower.group.readBarrier()).rejects.toThrow('no leader has answered')
+  expect(answers).not.toHaveBeenCalled()
+})
+
 test('a learner that is catching up for a read gives up when its leader falls silent', async () => {
   await three()
   nodes[0]!.group.campaign()
