@@ -86,6 +86,8 @@ export class Group {
   isLogConfirmed = false
   /** This node leads: it has applied an entry of its own term, and nobody else may be answering still. */
   #leads = false
+  /** The term in which this node has waited, as the leader, for all leases before its own to end. */
+  #freeInTerm = -1
   /** As the leader has told. */
   #neededByVoters = 0
   readonly #leases: Leases
@@ -137,6 +139,7 @@ export class Group {
       sendsTogether: true,
       heartbeatsOvertake: true,
       hasLease: () => this.#leads && this.#leases.isValid,
+      mayCommit: () => this.#freeInTerm === this.#raft.term,
     })
     this.#commits = new Commits(this.#raft)
     this.#rows = new Rows(this.#commits)
@@ -360,9 +363,11 @@ export class Group {
   }
 
   /** Without asking anybody: what others have may be lost. The group is to be closed, and opened again over the same store. */
-  promote(agreed: Uint8Array): Promise<void> {
-    const { engine, id } = this.#options
+  async promote(agreed: Uint8Array): Promise<void> {
+    const { engine, id, clock } = this.#options
     this.close()
+    // Opened again, it is the only voter, and knows of no promise.
+    await new Promise<void>((resolve) => clock.after(this.#leases.untilFree, resolve))
     const batch = engine.createBatch()
     this.#store.promote(batch, id, agreed)
     return new Promise((resolve, reject) =>
@@ -654,16 +659,20 @@ export class Group {
     this.#store.agreed = this.#raft.log.applied
   }
 
-  /** Once no leader before this one can be answering clients. */
-  #lead(): void {
+  /** Not even the last entries of the leader before are committed while it may be answering without them. */
+  #outlastLeases(term: number): void {
+    if (this.#isClosed || this.#raft.role !== 'leader' || this.#raft.term !== term) return
     const wait = this.#leases.untilFree
     if (wait > 0) {
-      const { term } = this.#raft
-      this.#options.clock.after(wait, () => {
-        if (!this.#isClosed && !this.#leads && this.#role === 'leader' && this.#raft.term === term) this.#lead()
-      })
+      this.#options.clock.after(wait, () => this.#outlastLeases(term))
       return
     }
+    this.#freeInTerm = term
+    this.#raft.commitHeld()
+    this.#schedule()
+  }
+
+  #lead(): void {
     this.#leads = true
     this.#commits.begin()
     this.#leases.begin()
@@ -685,7 +694,8 @@ export class Group {
     this.#leader = leader
     this.#reads.leaderChanged()
     this.isLogConfirmed ||= role === 'leader'
-    if (role === 'leader') return // heard of when it has applied its first entry
+    // Its host hears of it when it has applied its first entry.
+    if (role === 'leader') return this.#outlastLeases(this.#raft.term)
     this.#leads = false
     this.#synced = 0
     this.#leases.end()

@@ -4,7 +4,7 @@
  *
  *     leader        asks at 0 ms ───────▶ a majority has promised: it answers by itself until 800 ms
  *     voter                      promises at 3 ms ──────────────────────────────────────▶ 1003 ms
- *     next leader                        elected at 50 ms, hears of promises with its votes ▶ begins to answer
+ *     next leader                        elected at 50 ms, hears of promises with its votes ▶ begins to commit
  *
  * So elections are as quick as ever, and a leader that is cut off, or was stopped for a while, has to ask before it answers. The
  * fifth between 800 and 1000 ms is for clocks that do not run alike.

@@ -65,6 +65,8 @@ export interface RaftOptions {
   readonly heartbeatsOvertake?: boolean
   /** The host knows that no other leader answers anybody now: another member's read needs no round of heartbeats. */
   readonly hasLease?: () => boolean
+  /** False while an earlier leader may be reading by its lease, and would miss what this one commits. Then the host calls `commitHeld`. */
+  readonly mayCommit?: () => boolean
   /** Tests only: believe every change of members. */
   readonly believesChanges?: boolean
 }
@@ -217,6 +219,10 @@ export class Raft {
   }
   proposeChange(change: MembersChange, data: Uint8Array = NO_DATA): Refusal | undefined {
     return this.#propose([{ data, change }])
+  }
+
+  commitHeld(): void {
+    if (this.role === 'leader' && this.#commit()) this.#tellCommit()
   }
 
   /** Sends what was in no hurry: entries for the unhurried, and news of commits for those who can then apply more. */
@@ -744,8 +750,14 @@ export class Raft {
 
   /** Whether more is committed than before. Entries of earlier terms are only committed by one of this term behind them. */
   #commit(): boolean {
+    if (this.#options.mayCommit?.() === false) return false
     const index = agreedIndex(this.members, (node) => this.progress.get(node)?.match ?? 0)
     return this.log.commitAt({ index, term: this.term })
+  }
+
+  #tellCommit(): void {
+    for (const read of this.#earlyReads.splice(0)) this.#leaderRead(read.from, read.id)
+    this.#sendAppends()
   }
 
   #appended(from: NodeId, { index, refused }: Message & { kind: 'appended' }): void {
@@ -768,10 +780,8 @@ export class Raft {
       progress.probe()
       progress.replicate()
     }
-    if (this.#commit()) {
-      for (const read of this.#earlyReads.splice(0)) this.#leaderRead(read.from, read.id)
-      this.#sendAppends()
-    } else if (from !== this.id && !this.#options.sendsTogether && progress.wantsCommit(this.log.committed))
+    if (this.#commit()) this.#tellCommit()
+    else if (from !== this.id && !this.#options.sendsTogether && progress.wantsCommit(this.log.committed))
       this.#append(from, true)
     if (from !== this.id && this.#options.sendsTogether) this.#owe(from)
     else if (from !== this.id) while (this.#append(from, false));

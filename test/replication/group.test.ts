@@ -74,8 +74,8 @@ function start(node: Node): void {
   )
 }
 
-async function three(): Promise<void> {
-  nodes = [1, 2, 3].map(
+async function three(ids = [1, 2, 3]): Promise<void> {
+  nodes = ids.map(
     (id) => ({ id: nodeId(id), engine: openMemoryEngine(), kv: undefined, isUp: true }) as unknown as Node,
   )
   for (const { engine } of nodes) {
@@ -161,6 +161,46 @@ test('a leader that is cut off stops answering before another one begins', async
   const asked = first.group.readBarrier()
   await until(() => second.group.surelyLeads || undefined)
   await expect(asked).rejects.toMatchObject({ reason: { kind: 'not-leader' } })
+})
+
+/** The leader, the other voters, and a learner. */
+async function threeAndLearner(): Promise<[Node, Node, Node, Node]> {
+  await three([1, 2, 3, 4])
+  nodes[0]!.group.campaign()
+  const first = await leader()
+  const [second, third, learner] = nodes.filter((node) => node !== first) as [Node, Node, Node]
+  first.group.changeMembers({ steps: [{ kind: 'learner', node: learner.id }], transition: 'auto' }, Buffer.alloc(0))
+  await until(() => nodes.every(({ group }) => group.members.learners.has(learner.id)) || undefined)
+  await put(await kvOf(first), 'a', 'old')
+  for (const node of nodes) await shows(node, 'a', 'old')
+  await until(() => first.group.surelyLeads || undefined)
+  return [first, second, third, learner]
+}
+
+test("the next leader shows the last one's unanswered commit only when that one's lease is over", async () => {
+  const [first, second, third, learner] = await threeAndLearner()
+  isSent = ({ kind }) => kind !== 'appended'
+  const { index } = first.group.last
+  const unanswered = expect(put(await kvOf(first), 'a', 'new')).rejects.toThrow()
+  await until(() => [second, third].every(({ group }) => group.last.index > index) || undefined)
+  const staysBehind = (id: NodeId): boolean => id === first.id || id === learner.id
+  isSent = ({ from, to }) => staysBehind(from) === staysBehind(to)
+  for (const { group } of [second, third]) group.lost(first.id)
+  await until(() => [second, third].find(({ group }) => group.commit > index))
+  expect(first.group.surelyLeads).toBe(false)
+  await shows(second, 'a', 'new')
+  readMs = 300
+  await expect(learner.group.readBarrier()).rejects.toThrow()
+  await unanswered
+})
+
+test('who is promoted by force keeps its promise to the leader before', async () => {
+  const [first, second, third] = await threeAndLearner()
+  third.isUp = false
+  third.group.close()
+  isSent = ({ from, to }) => from !== second.id && to !== second.id
+  await second.group.promote(Buffer.alloc(0))
+  expect(first.group.surelyLeads).toBe(false)
 })
 
 test("a follower catches up by its leader's lease, and not once that is over", async () => {
