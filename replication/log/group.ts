@@ -694,8 +694,10 @@ export class Group {
     this.#leader = leader
     this.#reads.leaderChanged()
     this.isLogConfirmed ||= role === 'leader'
-    // Its host hears of it when it has applied its first entry.
-    if (role === 'leader') return this.#outlastLeases(this.#raft.term)
+    if (role === 'leader') {
+      this.#outlastLeases(this.#raft.term)
+      return // heard of when it has applied its first entry
+    }
     this.#leads = false
     this.#synced = 0
     this.#leases.end()

@@ -144,7 +144,9 @@ export class Client extends pg.Client implements Target {
   hasMissed(error: unknown): boolean {
     if (this.#local !== undefined || this.#held !== undefined || this.isInTransaction) return false
     const { severity, code, detail, message } = error as pg.DatabaseError
-    return (severity === 'FATAL' && detail === AT_REST) || code === 'EPIPE' || message === UNSENT
+    // A statement may raise any code and text, but nothing fatal.
+    if (severity !== undefined) return severity === 'FATAL' && detail === AT_REST
+    return code === 'EPIPE' || message === UNSENT
   }
 
   run(text: string, values: Values, isSingle = false): Promise<Outcome> {

@@ -693,7 +693,9 @@ export class Connection implements CopyHost, Lendable, Pumped {
    */
   terminateWhenReady(error: SqlError, lastAnswersMs: number, awaitsBlock: boolean): void {
     this.#ending = { error, lastAnswersMs, awaitsBlock }
-    const isLastOfBatch = this.#busy && this.#reader.typeBehind(OF_PORTAL) === SYNC
+    // A statement waits for its tables' locks in its Parse.
+    const itsBind = this.#message === PARSE ? BIND : undefined
+    const isLastOfBatch = this.#busy && this.#reader.typeBehind(OF_PORTAL, itsBind) === SYNC
     if (!this.#busy || !(awaitsBlock || isLastOfBatch)) this.#endIfDue(this.#message === 0 || this.#isAnswered)
   }
 

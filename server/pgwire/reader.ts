@@ -167,12 +167,15 @@ export class FrameReader {
     return true
   }
 
-  /** The type of the first message behind the current one that is none of these; undefined: it has not come yet. */
-  typeBehind(passed: ReadonlySet<number>): number | undefined {
+  /** The type of the first message behind the current one that is none of these, nor the first of the type `once`; undefined: it has not come yet. */
+  typeBehind(passed: ReadonlySet<number>, once?: number): number | undefined {
     const parts = [this.#chunk.subarray(this.#position, this.#chunkEnd), ...this.#waiting]
     const ahead = Buffer.concat(parts, Math.min(this.backlog, LOOK_AHEAD_BYTES))
-    for (let at = 0; at + 5 <= ahead.length; at += 1 + ahead.readUInt32BE(at + 1))
-      if (!passed.has(ahead[at]!)) return ahead[at]
+    let spared = once
+    for (let at = 0; at + 5 <= ahead.length; at += 1 + ahead.readUInt32BE(at + 1)) {
+      if (ahead[at] === spared) spared = undefined
+      else if (!passed.has(ahead[at]!)) return ahead[at]
+    }
     return undefined
   }
 

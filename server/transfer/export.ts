@@ -20,7 +20,7 @@ import {
   stat,
   writeFile,
 } from 'node:fs/promises'
-import { dirname, join, resolve } from 'node:path'
+import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { syncPath } from '../../storage/engine/sync-path.ts'
@@ -95,8 +95,8 @@ export async function exportTables(
 ): Promise<Exported> {
   const format = options.format ?? formatOf(options.to) ?? 'parquet'
   // What cannot be replaced is refused before the work.
-  await isEarlierExport(resolve(options.to))
-  const to = await behindLinks(resolve(options.to))
+  await isEarlierExport(await inRealFolder(options.to))
+  const to = await behindLinks(await inRealFolder(options.to))
   await client.query(PLAIN_STYLES)
   const storage = await readStorage(client)
   const all = await tablesOf(client)
@@ -187,9 +187,14 @@ export async function exportTables(
 async function behindLinks(path: string, links = 0): Promise<string> {
   if (lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() !== true) return path
   if (links === LINKS_MAX) throw new ConfigError(`${path} is a link that leads in a circle`)
-  return await behindLinks(resolve(await realpath(dirname(path)), await readlink(path)), links + 1)
+  const target = await readlink(path)
+  return await behindLinks(await inRealFolder(isAbsolute(target) ? target : `${dirname(path)}/${target}`), links + 1)
 }
 const LINKS_MAX = 40
+
+/** Behind a link, `..` is not what the path's text suggests. */
+const inRealFolder = async (path: string): Promise<string> =>
+  existsSync(dirname(path)) ? join(await realpath(dirname(path)), basename(path)) : resolve(path)
 
 function named(tables: readonly Found[], name: string): Found {
   const found = tablesCalled(tables, name)

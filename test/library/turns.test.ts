@@ -51,3 +51,31 @@ test('a statement outlasts the time for transactions; an idle one does not', { t
   expect(await written).toBe(1)
   expect(await guest.query('table t').finally(() => guest.close())).toEqual([{ n: 1 }])
 })
+
+test('a statement that waits for a lock outlasts its host', { timeout: LIMIT_MS }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-turns-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [host, guest] = [await Database.open(folder), await Database.open(folder)]
+  await host.execute('create table t (n int)')
+  const waiting = (event: string) =>
+    expect.poll(() => host.query('select from pg_stat_activity where wait_event = $1', [event])).toHaveLength(1)
+  const holder = guest.execute('do $$ begin lock table t; perform pg_sleep(4); end $$')
+  await waiting('PgSleep')
+  const written = guest.execute('insert into t values ($1)', [1])
+  await waiting('relation')
+  await Promise.all([holder, written, host.close()])
+  expect(await guest.query('table t').finally(() => guest.close())).toEqual([{ n: 1 }])
+})
+
+test('no error that a statement raises makes a guest repeat it', { timeout: LIMIT_MS }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-turns-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const [host, guest] = [await Database.open(folder), await Database.open(folder)]
+  await host.execute('create table t (n int)')
+  for (const error of ["using errcode = 'EPIPE'", "'Client has encountered a connection error and is not queryable'"]) {
+    const raising = guest.execute(`do $$ begin insert into t values (1); commit; raise ${error}; end $$`)
+    await expect(raising).rejects.toMatchObject({ severity: 'ERROR' })
+  }
+  await guest.close()
+  expect(await host.query('table t').finally(() => host.close())).toHaveLength(2)
+})

@@ -1,6 +1,6 @@
 /** What lies where an export is to go. */
 import { execFileSync } from 'node:child_process'
-import { lstatSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
+import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -27,5 +27,25 @@ test('a link is followed, a mode is kept, and a pipe stays', { timeout: 60_000 }
     0o600,
     true,
     true,
+  ])
+})
+
+test('`..` behind a link leads where the system goes', { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-targets-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  mkdirSync(join(folder, 'disk/inner'), { recursive: true })
+  symlinkSync('disk/inner', join(folder, 'short'))
+  symlinkSync('short/../a.csv', join(folder, 'link.csv'))
+  for (const name of ['a.csv', 'b.csv']) writeFileSync(join(folder, name), 'unrelated')
+  await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
+    await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
+    for (const to of ['link.csv', 'short/../b.csv']) await exportTables(client, { to: `${folder}/${to}` }, QUIET)
+  })
+  const read = (path: string) => readFileSync(join(folder, path), 'utf8')
+  expect(['a.csv', 'b.csv', 'disk/a.csv', 'disk/b.csv'].map(read)).toEqual([
+    'unrelated',
+    'unrelated',
+    'n\n1\n',
+    'n\n1\n',
   ])
 })
