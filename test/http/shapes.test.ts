@@ -188,8 +188,10 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   await expect.poll(() => sql(a, 'select title from notes where id = 1')).toEqual([['a']])
 
   // Two rows have one code: they stay apart until a person has seen to that.
+  await expect.poll(() => sql(a, 'select code from alopex_sync.unapplied')).toEqual([['23505']])
   expect(outcome(await choose(b, 'cp'))).toEqual([409, expect.stringMatching(/dead letters/)])
-  await expect.poll(async () => (await query(b, `update notes set code = 8 where title = 'new of b'`)).status).toBe(200)
+  // No node has stopped writing for it.
+  expect((await query(b, `update notes set code = 8 where title = 'new of b'`)).status).toBe(200)
   expect(outcome(await choose(c, 'cp'))).toEqual([200, { consistency: 'cp', previous: 'ap' }])
   for (const at of [a, b, c]) expect((await query(at, 'select')).status).toBe(200)
   await sql(b, `create table later (); insert into events (node) values ('x'), ('y'); delete from notes where id = 3`)

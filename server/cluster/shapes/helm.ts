@@ -599,6 +599,7 @@ export class Helm {
     // Nobody stops writing for an attempt that cannot succeed.
     await this.#refusePrepared()
     await Promise.all(peers.others.map((peer) => askOnce(peer, secret, { kind: 'state' })))
+    await peers.refuseDeadLetters()
     this.#steering.writes = 'none'
     try {
       const asked = [peers.drain(), ...peers.others.map((peer) => askOnce(peer, secret, { kind: 'freeze' }))]

@@ -7,10 +7,11 @@ import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isNodeId } from '../../../replication/sync/message.ts'
 import type { ClusterNode } from '../../../sql/session/nodes/cluster.ts'
-import { sqlError } from '../../../sql/types/error.ts'
+import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import { waitForPeers } from '../../sync/barrier.ts'
 import { Exchange } from '../../sync/exchange.ts'
 import { ClientOptions, Peer } from '../../sync/options.ts'
+import { BUSY } from '../../sync/row.ts'
 import { type Line, Transport } from '../../sync/transport.ts'
 import type { Apart, Identity, Member } from '../members/identity.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
@@ -26,6 +27,8 @@ const GONE_MS = SILENCE_MS + LOOK_MS
 const LAST_CALL_MS = 20_000
 /** For peers to exchange what they have, when they become one again. */
 const LEVEL_MS = 600_000
+/** While they write, they may never have the same. */
+const TRIAL_MS = 10_000
 
 /** As conflicts name it. */
 export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (isNodeId(name) ? name : `node.${id}`)
@@ -162,10 +165,28 @@ export class Peers {
         const left = await ledger.database.query('SELECT FROM alopex_sync.unapplied LIMIT 1')
         if (left.length > 0) throw Object.assign(new Error('there are dead letters'), { code: 'unapplied' })
       } catch (error) {
-        const { code, message } = error as NodeJS.ErrnoException
-        throw sqlError(code === 'unapplied' ? '55000' : '57P03', `the nodes differ in "${name}": ${message}`, {
-          hint: code === 'unapplied' ? 'alopex_sync.unapplied lists the rows, and what keeps them out.' : undefined,
-        })
+        throw differing(name, error as NodeJS.ErrnoException)
+      }
+    }
+  }
+
+  /** While writes go on: throws as `level` would, for dead letters of this node that outlast a whole exchange. */
+  async refuseDeadLetters(): Promise<void> {
+    for (const [{ name, ledger }, exchange] of this.#exchanges) {
+      const letters = () =>
+        ledger.database.query<{ row: string }>(
+          'SELECT (table_name, key)::text AS row FROM alopex_sync.unapplied WHERE code <> ALL ($1)',
+          [BUSY],
+        )
+      const before = new Set((await letters()).map(({ row }) => row))
+      if (before.size === 0) continue
+      try {
+        await waitForPeers(exchange, this.others.map(peerIdOf), TRIAL_MS, this.#closing.signal)
+      } catch (error) {
+        const failure = error as NodeJS.ErrnoException
+        if (failure.code === 'timeout') continue
+        if (failure.code !== 'unapplied' || (await letters()).some(({ row }) => before.has(row)))
+          throw differing(name, failure)
       }
     }
   }
@@ -222,3 +243,8 @@ export class Peers {
     }
   }
 }
+
+const differing = (database: string, { code, message }: NodeJS.ErrnoException): SqlError =>
+  sqlError(code === 'unapplied' ? '55000' : '57P03', `the nodes differ in "${database}": ${message}`, {
+    hint: code === 'unapplied' ? 'alopex_sync.unapplied lists the rows, and what keeps them out.' : undefined,
+  })
