@@ -4,6 +4,7 @@ import { cpSync, existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
+import { VERSION } from '../../replication/transport/version.ts'
 import { freePortApartFrom } from '../../server/cluster/members/port.ts'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
@@ -76,6 +77,22 @@ test('a node that needs a copy waits for the primary, and keeps its store', { ti
   expect(readdirSync(first.folder).filter((name) => name.startsWith(ASIDE))).toEqual([])
   await Promise.all([second.start(), started])
   await untilAnswer(first, 'table t', [[1]])
+})
+
+test('a primary starts without a replica that has given its first copy up', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary', '-c', 'alopex.sync_timeout=1s')
+  const newcomer = { name: 'gone', address: `127.0.0.1:${await freePort()}`, port: await freePort(), version: VERSION }
+  await ask(first, `select alopex_node_join('${JSON.stringify(newcomer)}')`)
+  await first.stop()
+  await first.start()
+  await until(() => ask(first, 'create table t (n int)').then(() => true))
+  // One that has followed may have been promoted since.
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await second.kill()
+  await first.kill()
+  await first.start()
+  await until(async () => first.said.includes('takes no writes before "second" can be asked'))
 })
 
 test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {

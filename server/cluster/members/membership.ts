@@ -111,10 +111,14 @@ export class Membership {
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */
   #lookForLaggards(): void {
     if (this.#handovers > 0) return
-    const agreement = this.#roster.agreement
+    const { joining = [], ...rest } = this.#roster.agreement
+    const unheard = joining.filter((node) => !this.#isHeard(node))
+    const agreement = { ...rest, ...(unheard.length > 0 && { joining: unheard }) }
+    const hasNewcomers = unheard.length < joining.length
     // Then a majority of the others takes over, in step or not.
     if (runsAhead(agreement, this.#roster.group.members)) {
       this.#movedOn.clear()
+      if (hasNewcomers) this.#propose(ofAgreement(), agreementBytes(agreement))
       return
     }
     const timeoutMs = this.#options.syncTimeoutMs()
@@ -128,7 +132,7 @@ export class Membership {
       const goesOn = now - this.#movedOn.get(node)!.at < timeoutMs || now < (this.#promised.get(node) ?? 0)
       return goesOn && (agreement.inStep.includes(node) || (isHeard && this.#roster.hasCaughtUp(node)))
     })
-    if (isDeepStrictEqual(inStep, agreement.inStep)) return
+    if (isDeepStrictEqual(inStep, agreement.inStep) && !hasNewcomers) return
     const names = inStep.map((node) => this.#roster.nameOf(node)).join(', ') || 'none'
     // It is proposed again while another change is under way.
     if (names !== this.#toldInStep) this.#options.log.info(`replicas in step with this primary: ${names}`)
@@ -307,6 +311,9 @@ export class Membership {
       ...(isForReads && { isForReads }),
       ...(isWitness && { isWitness }),
     })
+    const { isDistributed, returning } = this.#roster.agreement
+    if (this.#roster.isOnlyVoter && !(isWitness || isForReads || isDistributed) && returning === undefined)
+      await this.agree(({ joining = [] }) => ({ joining: [...new Set([...joining, id])] }))
     await this.#change(
       () => [{ kind: 'learner', node: id }],
       () => contact,

@@ -160,8 +160,9 @@ export class Promotions {
     if (this.#roster.agreement.isDistributed) return []
     // Peers may need a primary to let them in, which writes nothing before they are back.
     const awaited = this.#roster.missed === undefined ? [] : this.#roster.unreturned
+    const { joining = [] } = this.#roster.agreement
     return replicasOf(this.#roster.holders, this.#roster.self).filter(
-      (node) => !this.#heard.has(node) && !awaited.includes(this.#roster.nameOf(node)),
+      (node) => !this.#heard.has(node) && !joining.includes(node) && !awaited.includes(this.#roster.nameOf(node)),
     )
   }
 
