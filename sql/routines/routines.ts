@@ -22,7 +22,7 @@ import { inside } from './context.ts'
 import { Result, taken } from './passing.ts'
 import { PlpgsqlTrigger, PlpgsqlValue, plpgsqlEventTrigger, runPlpgsqlFunction } from './plpgsql/functions.ts'
 import { checkExecute } from './rights.ts'
-import { runSqlFunction } from './sql-language.ts'
+import { byFormula, runSqlFunction } from './sql-language.ts'
 import { inStretches } from './stretches.ts'
 
 export function* runFunction(
@@ -67,7 +67,8 @@ function called(session: Backend, fn: Oid, call: CallInfo, args: readonly Value[
     session,
     () => {
       const row = session.catalog.function(fn)
-      if (row?.language !== LANGUAGE.plpgsql) return firstValue(call, runFunction(session, fn, call, args))
+      if (row?.language !== LANGUAGE.plpgsql)
+        return firstValue(call, (row && byFormula(session, row, call, args)) ?? runFunction(session, fn, call, args))
       checkExecute(session, row)
       return inStretches(session, row, new PlpgsqlValue(session, row, call, args))
     },

@@ -45,10 +45,12 @@ import type { CallInfo } from '../types/function.ts'
 import { OID } from '../types/oids.ts'
 import { RecordValue, type Row, type Value } from '../types/value.ts'
 import { type Caller, inside } from './context.ts'
+import { formulaOf } from './formulas.ts'
 import { argumentsUnder, resultFrom } from './passing.ts'
+import { overValues } from './plpgsql/expressions.ts'
 import { generationOf } from './plpgsql/generation.ts'
 import { utilityRows } from './plpgsql/queries.ts'
-import { keepingScope, scopeOf } from './rights.ts'
+import { checkExecute, keepingScope, scopeOf } from './rights.ts'
 import { silentSink } from './silent-sink.ts'
 
 /** A function for one choice of argument types. */
@@ -64,12 +66,18 @@ interface Routine {
   readonly result: RoutineResult
   /** Its last statement is a SELECT with side effects. In FROM it runs to its end before the caller gets a row, as in PostgreSQL. */
   readonly actsForRows: boolean
+  runs: number
+  /** From the run after which it pays, where there is one (formulas.ts). */
+  formula: ((values: Row) => Value) | undefined
 }
 
 const kept = new WeakMap<Backend, Map<string, Routine>>()
 const KEPT_MAX = 500
 /** After so many new ones, those of other catalogs go: each holds its own alive. */
 const SWEPT_EVERY = 16
+const FORMULA_AFTER_RUNS = 30
+/** Where one has a formula: what was called there last. */
+const lastCalled = new WeakMap<CallInfo, { readonly session: Backend; readonly routine: Routine }>()
 
 // ── The body ───────────────────────────────────────────────────────────────────────────────────────────────────
 
@@ -127,6 +135,19 @@ function prepareStatement(
   return { prepared, result }
 }
 
+function holds(known: Routine, session: Backend, row: FunctionRow): boolean {
+  const { catalog } = session
+  return (
+    known.catalogVersion === catalog.version &&
+    known.settingsEpoch === session.settings.epoch &&
+    (known.readAt === undefined || known.readAt === session.context.transactionTimestamp) &&
+    known.path === session.searchPath &&
+    known.row === row &&
+    (!catalog.hasRowSecurity ||
+      known.statements.every(({ prepared }) => prepared === undefined || hasSamePolicies(prepared, session)))
+  )
+}
+
 function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], returns: Oid, call: CallInfo): Routine {
   const { columns: listed, collation = '' } = call
   let all = kept.get(session)
@@ -134,17 +155,7 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
   const key = `${row.oid} ${types.join(',')} ${returns} ${collation} ${listed?.flatMap(({ type, typmod }) => [type, typmod]).join(',')}`
   const known = all.get(key)
   const { catalog, searchPath } = session
-  if (
-    known !== undefined &&
-    known.catalogVersion === catalog.version &&
-    known.settingsEpoch === session.settings.epoch &&
-    (known.readAt === undefined || known.readAt === session.context.transactionTimestamp) &&
-    known.path === searchPath &&
-    known.row === row &&
-    (!catalog.hasRowSecurity ||
-      known.statements.every(({ prepared }) => prepared === undefined || hasSamePolicies(prepared, session)))
-  )
-    return known
+  if (known !== undefined && holds(known, session, row)) return known
   const { nodes, source } = statementsOf(session.strings, session.catalog, row)
   let result: RoutineResult = { kind: 'void' }
   const statements = nodes.map((node, i) => {
@@ -181,6 +192,8 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
     result,
     actsForRows:
       row.returnsSet && row.volatility === 'v' && last?.command === 'select' && hasEffects(last.plan, catalog),
+    runs: 0,
+    formula: undefined,
   }
   if (all.size >= KEPT_MAX) all.clear()
   if (!all.has(key) && all.size % SWEPT_EVERY === 0)
@@ -190,6 +203,37 @@ function routineOf(session: Backend, row: FunctionRow, types: readonly Oid[], re
 }
 
 // ── Functions ──────────────────────────────────────────────────────────────────────────────────────────────────
+
+/** The value by the function's formula, if an earlier call at this place has found one. */
+export function byFormula(
+  session: Backend,
+  row: FunctionRow,
+  call: CallInfo,
+  given: readonly Value[],
+): Iterable<Value> | undefined {
+  const last = lastCalled.get(call)
+  if (last?.session !== session || !holds(last.routine, session, row)) return undefined
+  if (session.settings.quick.trackFunctions === 'all') return undefined
+  return computed(session, last.routine, call, given)
+}
+
+function* computed(session: Backend, { row, formula }: Routine, call: CallInfo, given: readonly Value[]) {
+  checkExecute(session, row)
+  const { catalog } = session
+  const args = argumentsUnder(catalog, call, given)
+  yield inside(session, new SqlCaller(row, 1), () => resultFrom(catalog, call, formula!(args)))
+}
+
+function compileFormula(session: Backend, { row, statements, result }: Routine, returns: Oid): Routine['formula'] {
+  const prepared = statements.length === 1 ? statements[0]!.prepared : undefined
+  const hasOwnScope = row.securityDefiner || (row.config?.length ?? 0) > 0
+  if (prepared === undefined || hasOwnScope || row.returnsSet || result.kind !== 'value' || returns === RECORD)
+    return undefined
+  // The plan may have left a table out, whose lock and privileges count all the same.
+  if (prepared.relationsUsed.size > 0) return undefined
+  const formula = formulaOf(row, prepared.planned.plan, session.catalog)
+  return formula && overValues(session, formula)('often')
+}
 
 /** The function's values, and what it waits for. */
 export function* runSqlFunction(
@@ -203,6 +247,8 @@ export function* runSqlFunction(
   const returns = isConcrete(session, row.returnType) ? row.returnType : call.returnType
   const caller = new SqlCaller(row)
   const routine = inside(session, caller, () => routineOf(session, row, types, returns, call))
+  if (++routine.runs === FORMULA_AFTER_RUNS) routine.formula = compileFormula(session, routine, returns)
+  if (routine.formula !== undefined) lastCalled.set(call, { session, routine })
   const { statements } = routine
   let { result } = routine
   while (caller.at < statements.length) {
@@ -284,9 +330,10 @@ function* utilitySteps(
 
 /** SQL function "f" statement 2 */
 class SqlCaller implements Caller {
-  at = 0
+  at: number
   readonly #row: FunctionRow
-  constructor(row: FunctionRow) {
+  constructor(row: FunctionRow, at = 0) {
+    this.at = at
     this.#row = row
   }
   get context(): string {

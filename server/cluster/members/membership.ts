@@ -112,7 +112,7 @@ export class Membership {
   #lookForLaggards(): void {
     if (this.#handovers > 0) return
     const { joining = [], ...rest } = this.#roster.agreement
-    const unheard = joining.filter((node) => !this.#isHeard(node))
+    const unheard = joining.filter((node) => !this.#isHeard(nodeId(node)))
     const agreement = { ...rest, ...(unheard.length > 0 && { joining: unheard }) }
     const hasNewcomers = unheard.length < joining.length
     // Then a majority of the others takes over, in step or not.

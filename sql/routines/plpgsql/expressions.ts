@@ -319,13 +319,7 @@ function simple(session: Backend, e: Expression): Pick<Ready, 'evaluate' | 'ofte
   const catalog = session.catalog.steady()
   const folded = constantFold(e, catalog, context)
   failEarly(folded, session)
-  const overValues = rewrite(folded, (node) => {
-    if (node.kind !== 'param') return node
-    const { index, type, typmod } = node
-    return { kind: 'column', index: index - 1, type, typmod, ...collationOfColumn(node) }
-  })
-  const x = executionOf(session)
-  const compile = (mode: 'once' | 'often') => compileValue(overValues, compileEnv(catalog, mode)).bind(x)
+  const compile = overValues(session, folded)
   if (
     some(
       folded,
@@ -347,6 +341,17 @@ function simple(session: Backend, e: Expression): Pick<Ready, 'evaluate' | 'ofte
   return { evaluate: (frame) => run(frame.values), often: () => compile('often') }
 }
 
+/** Its parameters are read from a row. */
+export function overValues(session: Backend, e: Expression): (mode: 'once' | 'often') => (values: Row) => Value {
+  const [catalog, x] = [session.catalog.steady(), executionOf(session)]
+  const overColumns = rewrite(e, (node) => {
+    if (node.kind !== 'param') return node
+    const { index, type, typmod } = node
+    return { kind: 'column', index: index - 1, type, typmod, ...collationOfColumn(node) }
+  })
+  return (mode) => compileValue(overColumns, compileEnv(catalog, mode)).bind(x)
+}
+
 /** A function that reads tables sees what has been written until now. One that has stopped goes on with the snapshot that it had. */
 export function beforeCalls({ isVolatile, calls, session }: Frame): void {
   if (isVolatile && calls?.running === undefined && calls?.isKnown !== true)
@@ -359,7 +364,7 @@ function afterCalls(frame: Frame, madeUnder: Catalog, type: Oid, value: Value): 
   return carried(madeUnder, frame.generation.catalog, type, value, frame.session.context)
 }
 
-const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
+export const runsRoutine = (catalog: Catalog, row: FunctionRow): boolean =>
   isRunBySession(row) || readsTables(row) || row.name === 'set_config' || jsonCastsBehind(catalog, row).length > 0
 
 /** A part that is constant and fails (1/0) fails when the expression is prepared, as it does while PostgreSQL plans. */
