@@ -110,6 +110,7 @@ export class Post {
     if (message.cards !== undefined) state.courier?.look()
     this.#parts.room.heard(message, from)
     const forGroup = promotions.receive(message, from)
+    if (!this.#parts.membership.listensTo(from)) return
     if (forGroup?.kind === 'heartbeat' && from === roster.group.leader) roster.reports = message.reports ?? []
     if (forGroup?.kind === 'heartbeat-answer') readers.heard(from, message.oldest, message.isRead === true)
     if (forGroup !== undefined) roster.group.receive(this.#parts.room.withinMeans(forGroup))

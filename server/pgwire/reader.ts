@@ -167,10 +167,13 @@ export class FrameReader {
     return true
   }
 
-  /** The type of the first message behind the current one that is none of these, nor the first of the type `once`; undefined: it has not come yet. */
+  /**
+   * The type of the first message behind the current one that is none of these; undefined: it has not come yet. One message of the type
+   * `once` is passed too, however long it is: that copies all that has come.
+   */
   typeBehind(passed: ReadonlySet<number>, once?: number): number | undefined {
     const parts = [this.#chunk.subarray(this.#position, this.#chunkEnd), ...this.#waiting]
-    const ahead = Buffer.concat(parts, Math.min(this.backlog, LOOK_AHEAD_BYTES))
+    const ahead = Buffer.concat(parts, once === undefined ? Math.min(this.backlog, LOOK_AHEAD_BYTES) : this.backlog)
     let spared = once
     for (let at = 0; at + 5 <= ahead.length; at += 1 + ahead.readUInt32BE(at + 1)) {
       if (ahead[at] === spared) spared = undefined

@@ -20,7 +20,7 @@ import {
   stat,
   writeFile,
 } from 'node:fs/promises'
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path'
+import { basename, dirname, isAbsolute, join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { syncPath } from '../../storage/engine/sync-path.ts'
@@ -193,8 +193,10 @@ async function behindLinks(path: string, links = 0): Promise<string> {
 const LINKS_MAX = 40
 
 /** Behind a link, `..` is not what the path's text suggests. */
-const inRealFolder = async (path: string): Promise<string> =>
-  existsSync(dirname(path)) ? join(await realpath(dirname(path)), basename(path)) : resolve(path)
+async function inRealFolder(path: string): Promise<string> {
+  if (!existsSync(dirname(path))) throw new ConfigError(`there is no folder ${dirname(path)}`)
+  return join(await realpath(dirname(path)), basename(path))
+}
 
 function named(tables: readonly Found[], name: string): Found {
   const found = tablesCalled(tables, name)

@@ -22,6 +22,8 @@ export function formulaOf({ volatility }: FunctionRow, plan: Plan, catalog: Cata
     const row = catalog.function(node.function)!
     // A volatile function has a snapshot of its own to show, and callers differ in their privileges.
     if (row.volatility === 'v' || (row.volatility === 's' && volatility === 'v')) return true
+    // It would take the argument for a stored value.
+    if (row.name === 'pg_column_size') return true
     return row.oid >= FIRST_USER_OID || row.acl !== undefined || runsRoutine(catalog, row)
   }
   return some(plan.targets[0]!, needsStatement) ? undefined : plan.targets[0]

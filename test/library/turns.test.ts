@@ -61,7 +61,7 @@ test('a statement that waits for a lock outlasts its host', { timeout: LIMIT_MS 
     expect.poll(() => host.query('select from pg_stat_activity where wait_event = $1', [event])).toHaveLength(1)
   const holder = guest.execute('do $$ begin lock table t; perform pg_sleep(4); end $$')
   await waiting('PgSleep')
-  const written = guest.execute('insert into t values ($1)', [1])
+  const written = guest.execute('insert into t values (sign(length($1::text)))', ['x'.repeat(5000)])
   await waiting('relation')
   await Promise.all([holder, written, host.close()])
   expect(await guest.query('table t').finally(() => guest.close())).toEqual([{ n: 1 }])

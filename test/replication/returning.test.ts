@@ -88,9 +88,11 @@ test('a primary starts without a replica that has given its first copy up', { ti
   await first.start()
   await until(() => ask(first, 'create table t (n int)').then(() => true))
   // One that has followed may have been promoted since.
-  const second = await start('second', '--mode', 'replica', ...following(first))
-  await second.kill()
+  const starting = start('second', '--mode', 'replica', ...following(first))
+  await untilAnswer(first, "select lag_bytes::int from alopex_nodes where name = 'second'", [[0]])
   await first.kill()
+  // It may have given up by itself.
+  await Promise.allSettled([starting.then((second) => second.kill())])
   await first.start()
   await until(async () => first.said.includes('takes no writes before "second" can be asked'))
 })

@@ -40,6 +40,9 @@ test('`..` behind a link leads where the system goes', { timeout: 60_000 }, asyn
   await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
     await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
     for (const to of ['link.csv', 'short/../b.csv']) await exportTables(client, { to: `${folder}/${to}` }, QUIET)
+    await expect(exportTables(client, { to: `${folder}/missing/../a.csv` }, QUIET)).rejects.toThrow(
+      'there is no folder',
+    )
   })
   const read = (path: string) => readFileSync(join(folder, path), 'utf8')
   expect(['a.csv', 'b.csv', 'disk/a.csv', 'disk/b.csv'].map(read)).toEqual([

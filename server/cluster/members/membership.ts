@@ -111,14 +111,10 @@ export class Membership {
   /** Whom commits may wait for: who does not go on for too long is left out until it has caught up. */
   #lookForLaggards(): void {
     if (this.#handovers > 0) return
-    const { joining = [], ...rest } = this.#roster.agreement
-    const unheard = joining.filter((node) => !this.#isHeard(nodeId(node)))
-    const agreement = { ...rest, ...(unheard.length > 0 && { joining: unheard }) }
-    const hasNewcomers = unheard.length < joining.length
+    const agreement = this.#roster.agreement
     // Then a majority of the others takes over, in step or not.
     if (runsAhead(agreement, this.#roster.group.members)) {
       this.#movedOn.clear()
-      if (hasNewcomers) this.#propose(ofAgreement(), agreementBytes(agreement))
       return
     }
     const timeoutMs = this.#options.syncTimeoutMs()
@@ -132,7 +128,7 @@ export class Membership {
       const goesOn = now - this.#movedOn.get(node)!.at < timeoutMs || now < (this.#promised.get(node) ?? 0)
       return goesOn && (agreement.inStep.includes(node) || (isHeard && this.#roster.hasCaughtUp(node)))
     })
-    if (isDeepStrictEqual(inStep, agreement.inStep) && !hasNewcomers) return
+    if (isDeepStrictEqual(inStep, agreement.inStep)) return
     const names = inStep.map((node) => this.#roster.nameOf(node)).join(', ') || 'none'
     // It is proposed again while another change is under way.
     if (names !== this.#toldInStep) this.#options.log.info(`replicas in step with this primary: ${names}`)
@@ -168,6 +164,14 @@ export class Membership {
   #isLeaving(node: NodeId): boolean {
     const { isDistributed, draining = [] } = this.#roster.agreement
     return isDistributed === true && (draining.includes(node) || this.#roster.absentMs(node) >= this.#options.deadMs())
+  }
+
+  /** False: the primary has yet to note that this node has its copy. Once it follows, it may be promoted. */
+  listensTo(node: NodeId): boolean {
+    const { joining } = this.#roster.agreement
+    if (joining?.includes(node) !== true || this.#roster.group.role !== 'leader') return true
+    this.suggest({ joining: joining.filter((each) => each !== node) })
+    return false
   }
 
   /** This node is reached elsewhere than before. */

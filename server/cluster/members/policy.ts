@@ -20,7 +20,7 @@ export interface Agreement {
   readonly replication: ReplicationPolicy
   /** Replicas that have caught up, and answer in time. */
   readonly inStep: readonly number[]
-  /** Replicas of an only voter that it has never heard: they are at their first copy, so none of them can have taken its place. */
+  /** Replicas of an only voter that it has not heard since their first copy began: it starts without asking them. */
   readonly joining?: readonly number[]
   /** Which promotion by force this history comes from; the later one counts. */
   readonly promotion: number

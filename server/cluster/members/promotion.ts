@@ -19,6 +19,8 @@ import type { Card, Report, Roster } from './roster.ts'
 /** So long others are asked what they know and have. */
 const ASK_MS = 2000
 const NODES_MAX = 1024
+const UNNOTICED =
+  'The old primary may not know that this node has its copy, and would then take writes without asking it: start that one only where it reaches this one.'
 
 const isNewer = (a: Position, b: Position): boolean => a.term > b.term || (a.term === b.term && a.index > b.index)
 
@@ -239,7 +241,8 @@ export class Promotions {
       asked.length === 0
         ? 'No other node could be asked.'
         : `Nothing newer is on ${asked.map((name) => `"${name}"`).join(', ')}.`
-    const loss = [this.#possibleLoss, compared, ...this.#tellOfReadReplicas()].join(' ')
+    const unnoticed = this.#roster.agreement.joining?.includes(this.#roster.self) === true ? [UNNOTICED] : []
+    const loss = [this.#possibleLoss, compared, ...unnoticed, ...this.#tellOfReadReplicas()].join(' ')
     if (!isForced)
       throw sqlError('55000', 'the primary cannot be reached, and the nodes that are there cannot elect another one', {
         detail: loss,

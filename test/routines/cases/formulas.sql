@@ -62,3 +62,7 @@ insert into pages select 'Page ' || i from d;
 insert into pages values ('PAGE  77');
 insert into pages select 'Page ' || i from generate_series(900, 1000) i;
 select title from pages where slug(title) = 'page-150';
+-- An argument is no stored value.
+create function sized(int, text) returns int language sql stable as 'select $1 + pg_column_size($2)';
+create aggregate sizes(text) (sfunc = sized, stype = int, initcond = 0);
+select sizes(t || 'x') from d;
