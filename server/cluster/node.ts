@@ -219,6 +219,7 @@ export class Node implements Cluster {
         severity: 'FATAL',
         hint: 'Connect to another node of the cluster.',
       })
+      if (isCopy) await this.#untilCounted()
       return
     }
     // Only a coordinator answers there, and none will talk to it.
@@ -496,9 +497,10 @@ export class Node implements Cluster {
     if (this.#isToldOfRemoval || this.#isWitness || this.#isRemoved || promotion < this.#promotions.current) return
     if (leader !== undefined && this.#roster.isThere(leader)) return
     // A former primary may have the only copy of its last commits.
-    if (hasStood && !this.#roster.agreement.isDistributed)
+    if (hasStood && !this.#roster.agreement.isDistributed) {
+      this.#roster.isCastOut = true
       this.#options.log.warn(`${REMOVED}: it answers with what it had then`)
-    else this.#isToldOfRemoval = true
+    } else this.#isToldOfRemoval = true
     if (this.#isToldOfRemoval && this.#hasStarted) this.#retire()
   }
 

@@ -77,6 +77,8 @@ test('the last primary still shows what it had', { timeout: LIMIT_MS }, async ()
   await a.start()
   await expect.poll(() => a.said).toContain('it answers with what it had then')
   expect(await ask(a, 'table t')).toEqual([[1]])
+  await expect(ask(a, 'insert into t values (2)')).rejects.toThrow('was removed')
+  await expect(ask(a, 'select alopex_promote(true)')).rejects.toThrow('was removed')
 })
 
 test('a removal in an earlier history does not count', { timeout: LIMIT_MS }, async () => {

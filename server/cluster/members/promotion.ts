@@ -14,7 +14,7 @@ import { notSupported, sqlError } from '../../../sql/types/error.ts'
 import type { NodeId, Timestamp } from '../../../storage/keys/brand.ts'
 import type { Log } from '../../monitoring/log.ts'
 import { replicasOf } from './policy.ts'
-import type { Card, Report, Roster } from './roster.ts'
+import { type Card, castOut, type Report, type Roster } from './roster.ts'
 
 /** So long others are asked what they know and have. */
 const ASK_MS = 2000
@@ -149,7 +149,7 @@ export class Promotions {
       return
     }
     for (const node of unknown) this.#mesh.send(node, { kind: 'promotion?', promotion: this.current })
-    if (this.#hasToldOfWaiting) return
+    if (this.#hasToldOfWaiting || this.#roster.isCastOut) return
     this.#hasToldOfWaiting = true
     const names = unknown.map((node) => `"${this.#roster.nameOf(node)}"`).join(' and ')
     this.#options.log.warn(
@@ -212,6 +212,7 @@ export class Promotions {
     if (this.#roster.agreement.isDistributed) throw notSupported('promoting a node of a distributed cluster by force')
     const { leader } = this.#roster.group
     if (leader === this.#roster.self) throw sqlError('55000', 'this node is the primary')
+    if (this.#roster.isCastOut) throw castOut('55000')
     if (this.#roster.contacts().get(this.#roster.self)?.isForReads)
       throw sqlError('55000', 'this node is a read replica: it never leads')
     // Whether another node has more is asked all the same.

@@ -9,7 +9,7 @@ import type { RangeGroups } from '../../../replication/ranges/ranges.ts'
 import type { Mesh } from '../../../replication/transport/mesh.ts'
 import { versionOf } from '../../../replication/transport/version.ts'
 import { type ClusterNode, PIDS_PER_NODE } from '../../../sql/session/nodes/cluster.ts'
-import { sqlError } from '../../../sql/types/error.ts'
+import { type SqlError, sqlError } from '../../../sql/types/error.ts'
 import type { NodeId } from '../../../storage/keys/brand.ts'
 import type { RangeState } from '../../../storage/kv/kv.ts'
 import { SYSTEM_RANGE } from '../../../storage/router/directory.ts'
@@ -67,6 +67,8 @@ export class Roster {
   ranges: RangeGroups | undefined
   /** On the primary, as of the last look; elsewhere, as it has last told. */
   reports: readonly Report[] = []
+  /** A member has told this former primary, since its start, that the cluster goes on without it. */
+  isCastOut = false
   readonly #mesh: Mesh
   readonly #absentMs = new Map<NodeId, number>()
 
@@ -161,10 +163,11 @@ export class Roster {
   /** Commits wait for this node as the policy wants, and no vote is about to be given. */
   get isCounted(): boolean {
     const { agreement, members } = this
+    const isWitness = this.contacts().get(this.self)?.isWitness === true
     const mayGetVote =
       members.learners.has(this.self) && this.votesToGive > 0 && members.learners.size >= this.votesToGive
     return (
-      (agreement.inStep.includes(this.self) || runsAhead(agreement, members)) &&
+      (isWitness || agreement.inStep.includes(this.self) || runsAhead(agreement, members)) &&
       !mayGetVote &&
       members.outgoing.size === 0
     )
@@ -213,6 +216,8 @@ export class Roster {
       const isExpected = node !== this.self && (role === 'leader' || leader === undefined || leader === node)
       this.#absentMs.set(node, isHeard || !isExpected ? 0 : this.absentMs(node) + intervalMs)
     }
+    // A later history may have it again.
+    if (leader !== undefined && this.isThere(leader)) this.isCastOut = false
     if (role === 'leader') this.reports = replicasOf(this.group.members, this.self).map((node) => this.#reportOf(node))
     else if (leader === undefined) this.reports = []
   }
@@ -313,3 +318,8 @@ function stateOf(isPrimary: boolean, silence: number | undefined, lagBytes: numb
   if (lagBytes === undefined) return 'unknown'
   return lagBytes < CAUGHT_UP_BYTES ? 'streaming' : 'catching up'
 }
+
+export const castOut = (code: '55000' | '57P03'): SqlError =>
+  sqlError(code, 'this node was removed from its cluster, which goes on without it', {
+    hint: 'Connect to one of the other nodes. To write here, start this one where it reaches none of them, and promote it.',
+  })

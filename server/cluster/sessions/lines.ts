@@ -7,7 +7,7 @@ import type { NodeId } from '../../../storage/keys/brand.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Bundle } from '../../pgwire/bundle.ts'
 import { addressOf, type Contact } from '../members/contact.ts'
-import { type Roster, SILENCE_MS } from '../members/roster.ts'
+import { castOut, type Roster, SILENCE_MS } from '../members/roster.ts'
 import { type Call, callFor, callForBundle, callThrough } from '../store/copy.ts'
 
 const DROPPED = '57P04'
@@ -66,6 +66,7 @@ export class Lines {
         })
       if (refusals >= REFUSALS_MAX)
         throw sqlError('57P03', 'the primary no longer accepts this session', { detail: why, hint: 'Connect again.' })
+      if (roster.isCastOut) throw castOut('57P03')
       const waited = performance.now() - began
       if (waited >= SILENCE_MS && !roster.canElect)
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {

@@ -574,7 +574,7 @@ export class Helm {
     if (member === undefined) throw sqlError('42704', `there is no node named "${name}"`)
     if (await this.#peers!.isThere(member))
       throw sqlError('55000', `"${name}" takes writes that the others may not have yet`, {
-        hint: 'Set the consistency to "cp" first.',
+        hint: 'Set the consistency to "cp" first. If it has just stopped for good, try again in some seconds.',
       })
     await this.#alone(() => (this.#peers === undefined ? Promise.reject(changingShape()) : this.#removed([member.id])))
     return null

@@ -27,8 +27,8 @@ const GONE_MS = SILENCE_MS + LOOK_MS
 const LAST_CALL_MS = 20_000
 /** For peers to exchange what they have, when they become one again. */
 const LEVEL_MS = 600_000
-/** While they write, they may never have the same. */
-const TRIAL_MS = 10_000
+/** What mends a dead letter may be on its way. */
+const LETTERS_MS = 10_000
 
 /** As conflicts name it. */
 export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (isNodeId(name) ? name : `node.${id}`)
@@ -170,23 +170,19 @@ export class Peers {
     }
   }
 
-  /** While writes go on: throws as `level` would, for dead letters of this node that outlast a whole exchange. */
+  /** While writes go on: throws as `level` would, for dead letters of this node that do not go by themselves. */
   async refuseDeadLetters(): Promise<void> {
-    for (const [{ name, ledger }, exchange] of this.#exchanges) {
-      const letters = () =>
-        ledger.database.query<{ row: string }>(
-          'SELECT (table_name, key)::text AS row FROM alopex_sync.unapplied WHERE code <> ALL ($1)',
-          [BUSY],
-        )
-      const before = new Set((await letters()).map(({ row }) => row))
-      if (before.size === 0) continue
-      try {
-        await waitForPeers(exchange, this.others.map(peerIdOf), TRIAL_MS, this.#closing.signal)
-      } catch (error) {
-        const failure = error as NodeJS.ErrnoException
-        if (failure.code === 'timeout') continue
-        if (failure.code !== 'unapplied' || (await letters()).some(({ row }) => before.has(row)))
-          throw differing(name, failure)
+    const end = performance.now() + LETTERS_MS
+    for (const { name, ledger } of this.#exchanges.keys()) {
+      const letters = async (): Promise<string[]> => {
+        const text = 'SELECT (table_name, key)::text AS row FROM alopex_sync.unapplied WHERE code <> ALL ($1)'
+        return (await ledger.database.query<{ row: string }>(text, [BUSY])).map(({ row }) => row)
+      }
+      for (let left = new Set(await letters()); left.size > 0; ) {
+        const message = `there are dead letters: ${left.size} on ${this.#identity().name}`
+        if (performance.now() > end) throw differing(name, { code: 'unapplied', message })
+        await sleep(TICK_MS)
+        left = new Set((await letters()).filter((row) => left.has(row)))
       }
     }
   }
@@ -244,7 +240,7 @@ export class Peers {
   }
 }
 
-const differing = (database: string, { code, message }: NodeJS.ErrnoException): SqlError =>
+const differing = (database: string, { code, message }: Pick<NodeJS.ErrnoException, 'code' | 'message'>): SqlError =>
   sqlError(code === 'unapplied' ? '55000' : '57P03', `the nodes differ in "${database}": ${message}`, {
     hint: code === 'unapplied' ? 'alopex_sync.unapplied lists the rows, and what keeps them out.' : undefined,
   })
