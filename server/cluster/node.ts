@@ -365,7 +365,7 @@ export class Node implements Cluster {
         leaseEnded: () => this.#serving.database?.recallConnections(),
         readMs: () => this.#options.clusterTimeoutMs(),
         aloneMs: () => this.#options.aloneTimeoutMs(),
-        mayStand: () => !this.#roster.isAlone || this.#promotions.unheard.length === 0,
+        mayStand: () => !this.#roster.isAlone || (!this.#roster.isCastOut && this.#promotions.unheard.length === 0),
         isWitness: this.#state.identity.isWitness,
         membersChanged: () => {
           if (this.#isRemoved) this.#retire()

@@ -169,7 +169,7 @@ export class FrameReader {
 
   /**
    * The type of the first message behind the current one that is none of these; undefined: it has not come yet. One message of the type
-   * `once` is passed too, however long it is: that copies all that has come.
+   * `once` is passed too, if it has come whole: that copies all that has come.
    */
   typeBehind(passed: ReadonlySet<number>, once?: number): number | undefined {
     const parts = [this.#chunk.subarray(this.#position, this.#chunkEnd), ...this.#waiting]

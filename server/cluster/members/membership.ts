@@ -168,10 +168,12 @@ export class Membership {
 
   /** False: the primary has yet to note that this node has its copy. Once it follows, it may be promoted. */
   listensTo(node: NodeId): boolean {
-    const { joining } = this.#roster.agreement
-    if (joining?.includes(node) !== true || this.#roster.group.role !== 'leader') return true
+    const { group } = this.#roster
+    const joining = group.role === 'leader' ? this.#roster.agreement.joining : undefined
+    if (joining?.includes(node) !== true) return true
     this.suggest({ joining: joining.filter((each) => each !== node) })
-    return false
+    // The note may need its vote.
+    return !group.members.learners.has(node)
   }
 
   /** This node is reached elsewhere than before. */

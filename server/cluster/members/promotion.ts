@@ -142,14 +142,14 @@ export class Promotions {
    * answered: without it nothing is written here.
    */
   leadAlone(): void {
-    if (!this.#roster.isAlone) return
+    if (!this.#roster.isAlone || this.#roster.isCastOut) return
     const unknown = this.unheard
     if (unknown.length === 0) {
       this.#roster.group.campaign()
       return
     }
     for (const node of unknown) this.#mesh.send(node, { kind: 'promotion?', promotion: this.current })
-    if (this.#hasToldOfWaiting || this.#roster.isCastOut) return
+    if (this.#hasToldOfWaiting) return
     this.#hasToldOfWaiting = true
     const names = unknown.map((node) => `"${this.#roster.nameOf(node)}"`).join(' and ')
     this.#options.log.warn(

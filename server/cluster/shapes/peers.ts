@@ -29,6 +29,7 @@ const LAST_CALL_MS = 20_000
 const LEVEL_MS = 600_000
 /** What mends a dead letter may be on its way. */
 const LETTERS_MS = 10_000
+const BACKLOG_ROWS = 512
 
 /** As conflicts name it. */
 export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (isNodeId(name) ? name : `node.${id}`)
@@ -172,19 +173,26 @@ export class Peers {
 
   /** While writes go on: throws as `level` would, for dead letters of this node that do not go by themselves. */
   async refuseDeadLetters(): Promise<void> {
-    const end = performance.now() + LETTERS_MS
-    for (const { name, ledger } of this.#exchanges.keys()) {
+    for (const [{ name, ledger }, exchange] of this.#exchanges) {
       const letters = async (): Promise<string[]> => {
         const text = 'SELECT (table_name, key)::text AS row FROM alopex_sync.unapplied WHERE code <> ALL ($1)'
         return (await ledger.database.query<{ row: string }>(text, [BUSY])).map(({ row }) => row)
       }
-      for (let left = new Set(await letters()); left.size > 0; ) {
+      let left = new Set(await letters())
+      if (left.size === 0 || (await this.#hasBacklog(exchange))) continue
+      for (const end = performance.now() + LETTERS_MS; left.size > 0; ) {
         const message = `there are dead letters: ${left.size} on ${this.#identity().name}`
         if (performance.now() > end) throw differing(name, { code: 'unapplied', message })
         await sleep(TICK_MS)
         left = new Set((await letters()).filter((row) => left.has(row)))
       }
     }
+  }
+
+  /** Then a missing parent may be among the rows that are still to come. */
+  async #hasBacklog(exchange: Exchange): Promise<boolean> {
+    const all = await Promise.all(this.others.map((member) => exchange.levels(peerIdOf(member))))
+    return all.some((levels) => levels === undefined || levels.other.latest - levels.other.acknowledged > BACKLOG_ROWS)
   }
 
   /** False only when it has had the time to answer: a node that has just begun has heard nobody yet. */

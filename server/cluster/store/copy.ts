@@ -279,7 +279,11 @@ async function connectTo({ host, port }: Address, database: string, way: Way, is
       }
     const isRefused = code === '28P01' || (code === '28000' && way.isForClient !== true)
     const refusal =
-      keys !== undefined ? `${message} (--tls-ca there?)` : login?.user === NODE_SUBJECT ? NO_MEMBER : NOT_LET_IN
+      keys !== undefined
+        ? `${message} (--tls-ca there?)`
+        : login?.user === NODE_SUBJECT
+          ? `it does not let this node in (${message}). ${IF_REMOVED}`
+          : NOT_LET_IN
     const why = isRefused && login !== undefined ? refusal : message
     throw new ConfigError(`could not connect to the primary at ${host}:${port}: ${why}`, { cause: code })
   }
@@ -323,7 +327,7 @@ async function primaryBehind(named: Address, way: Way): Promise<Address> {
   }
 }
 
-const NO_MEMBER = 'it does not let this node in. One that was removed from its cluster joins anew, with an empty folder'
+const IF_REMOVED = 'One that was removed from its cluster joins anew, with an empty folder'
 const NOT_LET_IN =
   'it does not let this node in. A token holds for an hour, and once, at the primary or coordinator that made it: alopex-cli replication add prints another, with that address'
 

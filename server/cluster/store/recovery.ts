@@ -152,7 +152,7 @@ export class Recovery {
   /** By force: this node's log is the one that counts. */
   promote(promotion: number): void {
     const { roster, serving, openGroup } = this.#parts
-    const agreed = agreementBytes({ ...roster.agreement, inStep: [], promotion })
+    const agreed = agreementBytes({ ...roster.agreement, inStep: [], joining: [], promotion })
     this.#orExit('this node could not be made the primary: start it again', async () => {
       await sleep(FAREWELL_MS)
       await serving.close()
