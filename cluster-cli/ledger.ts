@@ -29,7 +29,7 @@ export const verifyLedger = (connection: pg.ClientConfig, known: string | undefi
     let tip = '0'.repeat(64)
     let count = 0
     let isKnown = known === undefined
-    for (let isOver = false; !isOver; ) {
+    for (let isOver = false; !isOver;) {
       const { rows } = await client.query<LedgerRow>(`fetch ${PAGE} from chain`)
       for (const row of rows) {
         if (row.seq !== String(++count)) throw new Error(`the ledger is broken: record ${count} is missing`)

@@ -144,7 +144,7 @@ async function* framesOf(path: string): AsyncGenerator<Frame | BackupError> {
     const isTimed = (await headOf(path))?.format !== 1
     const moments = Buffer.alloc(MOMENTS_BYTES + (isTimed ? TIMING_BYTES : 0))
     const head = await frameAt(file, 0, size)
-    for (let at = head === undefined ? size : head.start + head.length; at < size; ) {
+    for (let at = head === undefined ? size : head.start + head.length; at < size;) {
       const place = await frameAt(file, at, size)
       const isWhole =
         place !== undefined && place.length >= moments.length && crc32(await contentsOf(file, place)) === place.sum

@@ -153,7 +153,7 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
   say(`every commit from ${from} on is kept in ${archive.folder}; Ctrl+C ends it`)
   try {
     const noteCluster = await clusterWatch(archive, client, store, say)
-    for (let answer = first; ; ) {
+    for (let answer = first; ;) {
       const { piece, timing } = answer
       const after = timestamp(piece.readDoubleLE(0))
       const upTo = timestamp(piece.readDoubleLE(8))

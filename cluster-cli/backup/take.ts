@@ -140,7 +140,7 @@ export async function clusterOf(client: pg.ClientBase): Promise<{ cluster: strin
 }
 
 async function* piecesOf(client: pg.ClientBase, name: string, bytes: number): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < bytes; ) {
+  for (let at = 0; at < bytes;) {
     const read = await client.query<{ piece: Buffer }>('select alopex_backup_read($1, $2, $3) as piece', [
       name,
       at,

@@ -44,7 +44,7 @@ export async function* check(
 ): AsyncIterable<Verdict> {
   const run = new Run(await nodesOf(connection), `alopex_check_${randomBytes(4).toString('hex')}`, signal)
   for (const level of LEVELS)
-    for (let leftMs = (seconds * 1000) / LEVELS.length; leftMs > 0 && !signal.aborted; ) {
+    for (let leftMs = (seconds * 1000) / LEVELS.length; leftMs > 0 && !signal.aborted;) {
       await run.makeTables()
       try {
         const began = performance.now()

@@ -340,7 +340,7 @@ function wayBack(
         continue
       }
       const circle: Edge[] = []
-      for (let at = start; circle.length === 0 || at !== start; ) {
+      for (let at = start; circle.length === 0 || at !== start;) {
         const step = reached.get(at)!
         circle.unshift(step.edge)
         at = step.from

@@ -138,7 +138,7 @@ export class AlopexSource implements Source {
     await this.#alter(`SET ${MOVED_TO} = ${literal(why)}`)
     const ending = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
       WHERE datname = current_database() AND backend_type = 'client backend' AND (application_name <> $1 OR usename <> session_user)`
-    for (const end = performance.now() + ENDING_MS; (await column(this.#client, ending, [MOVER])).length > 0; ) {
+    for (const end = performance.now() + ENDING_MS; (await column(this.#client, ending, [MOVER])).length > 0;) {
       if (performance.now() > end) throw new Error("the source's sessions do not end")
       await sleep(2)
     }

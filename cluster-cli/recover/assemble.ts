@@ -137,7 +137,7 @@ async function advanceCounters(engine: Engine, lostOids: number): Promise<void> 
   const stored = (key: Key, first: number): number => Number(engine.getRaw('state', key)?.toString() ?? first)
   let nextOid = stored(NEXT_OID, FIRST_USER_OID)
   let nextStorage = stored(NEXT_STORAGE, 1)
-  for (let key = firstKey(engine, TABLES, NEWEST); key !== undefined; ) {
+  for (let key = firstKey(engine, TABLES, NEWEST); key !== undefined;) {
     const [database, end] = readVarint(key, TABLES.from.length)!
     const [storage] = readVarint(key, end)!
     nextOid = Math.max(nextOid, database + 1)

@@ -63,7 +63,7 @@ async function withPrimary(connection: pg.ClientConfig, before: Status, say: (li
     if (isHere(host) && isItsFolder && (await freePortFrom(port)) === port)
       await startReplica(connection, present.address, port, say)
   }
-  for (const began = performance.now(); !hasPrimary() && performance.now() - began < JOINED_MS; ) {
+  for (const began = performance.now(); !hasPrimary() && performance.now() - began < JOINED_MS;) {
     await sleep(LOOK_MS)
     status = await statusOfPrimary(connection)
   }
@@ -84,7 +84,7 @@ const noReplicaIn = (port: number): Error =>
 
 /** A removed node's name may have gone to another since. */
 async function hasJoined(connection: pg.ClientConfig, port: number): Promise<boolean> {
-  for (const began = performance.now(); performance.now() - began < JOINED_MS; ) {
+  for (const began = performance.now(); performance.now() - began < JOINED_MS;) {
     const { nodes } = await statusOfPrimary(connection)
     if (nodes.some(({ address, state }) => addressOf(address).port === port && state !== 'unreachable')) return true
     await sleep(LOOK_MS)

@@ -10,7 +10,7 @@ export const JumpHash = {
     if (!Number.isInteger(buckets) || buckets < 1) throw new RangeError(`there is at least one bucket, not ${buckets}`)
     let state = BigInt.asUintN(64, typeof key === 'bigint' ? key : BigInt(hashOf(key)))
     let bucket = -1
-    for (let next = 0; next < buckets; ) {
+    for (let next = 0; next < buckets;) {
       bucket = next
       state = BigInt.asUintN(64, state * 2862933555777941757n + 1n)
       next = Math.floor((bucket + 1) * (2 ** 31 / (Number(state >> 33n) + 1)))

@@ -46,7 +46,7 @@ export class Saver {
   save({ entries, state, mustSync }: Save, afterwards: () => void): void {
     const waiting = [afterwards]
     this.#lastWrite = waiting
-    for (let left = entries; ; ) {
+    for (let left = entries; ;) {
       const some = within(left, SAVED_BYTES)
       left = left.slice(some.length)
       const isLast = left.length === 0

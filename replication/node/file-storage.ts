@@ -87,7 +87,7 @@ async function readerOf(file: FileHandle): Promise<Read> {
     if (from + length > pieceAt + piece.length) {
       piece = Buffer.allocUnsafeSlow(Math.max(0, Math.min(Math.max(length, PIECE_BYTES), size - from)))
       pieceAt = from
-      for (let filled = 0; filled < piece.length; ) {
+      for (let filled = 0; filled < piece.length;) {
         const { bytesRead } = await file.read(
           piece,
           filled,

@@ -51,7 +51,7 @@ export class ReplicatedLog {
 
   /** The same, and then each command as it is agreed on, until the node stops. */
   async *follow(from = 1): AsyncIterable<LogEntry> {
-    for (let next = from; ; ) {
+    for (let next = from; ;) {
       const [entry] = this.read(next, 1)
       if (entry !== undefined) {
         next = entry.index + 1

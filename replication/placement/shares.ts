@@ -31,7 +31,7 @@ export function shareCopies(board: Board): void {
       .flatMap((seats) => seats.sort(byCopies).filter(takesCopy).slice(0, TAKERS_A_REGION))
       .sort(byCopies)
   let takers = emptiest()
-  for (let givers = board.usable; givers.length > 0; )
+  for (let givers = board.usable; givers.length > 0;)
     givers = givers
       .toSorted((a, b) => byCopies(b, a))
       .filter((giver) => {

@@ -480,7 +480,7 @@ export class Raft {
 
   #hasUnappliedChange(): boolean {
     const { applied, committed } = this.log
-    for (let from = applied + 1; from <= committed; ) {
+    for (let from = applied + 1; from <= committed;) {
       const entries = this.log.slice(from, committed + 1, this.#options.messageBytes)
       if (entries === undefined) return false
       if (entries.some(({ change }) => change !== undefined)) return true

@@ -43,7 +43,7 @@ export class Copy {
     if (first === undefined) return undefined
     await clear()
     const { clock, engine } = this.#host
-    for (let page: CopiedPage | undefined = first; !this.#isCancelled && page?.making === first.making; ) {
+    for (let page: CopiedPage | undefined = first; !this.#isCancelled && page?.making === first.making;) {
       const next: Promise<CopiedPage | undefined> | undefined = page.next && this.#fetch(page.next)
       const began = clock.now()
       await engine.write(WriteBatch.over(page.data), next === undefined ? 'buffered' : 'synced')

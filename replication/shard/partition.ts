@@ -76,7 +76,7 @@ export class RangePartitioner implements Partitioner {
 
   #placeOf(key: string): number {
     let low = 0
-    for (let high = this.#ranges.length - 1; low < high; ) {
+    for (let high = this.#ranges.length - 1; low < high;) {
       const middle = (low + high + 1) >> 1
       if (this.#ranges[middle]!.from <= key) low = middle
       else high = middle - 1

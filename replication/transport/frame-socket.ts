@@ -36,7 +36,7 @@ export function onFrames(socket: Socket, reader: FrameReader, take: (value: unkn
       return undefined
     }
   }
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     reader.push(chunk)
     for (let value = next(); value !== undefined; value = next()) take(value)
   })

@@ -6,8 +6,8 @@ import { createRequire } from 'node:module'
 
 const { addon } = createRequire(import.meta.url)('./addon.cjs')
 
-/** The last one that it was tried with: that of Node.js 24. */
-const V8_MAJOR_MAX = 13
+/** The last one that it was tried with: that of Node.js 26. */
+const V8_MAJOR_MAX = 14
 
 /** False: not on this system, and the heap stays as it is. */
 export const useHugePages = () => Number.parseInt(process.versions.v8, 10) <= V8_MAJOR_MAX && (addon.useHugePages?.() ?? false)

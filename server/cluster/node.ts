@@ -792,7 +792,7 @@ export class Node implements Cluster {
     clearInterval(this.#looking)
     this.#group.transfer(successor)
     const isDone = (): boolean => (this.#group.leader ?? this.#self) !== this.#self
-    for (const end = performance.now() + STEP_DOWN_MS; !isDone() && performance.now() < end; ) await sleep(10)
+    for (const end = performance.now() + STEP_DOWN_MS; !isDone() && performance.now() < end;) await sleep(10)
   }
 
   async close(graceMs: number): Promise<void> {

@@ -27,13 +27,7 @@ import type { Recovery } from './store/recovery.ts'
 import type { Room } from './store/room.ts'
 
 export type Received =
-  | NodeMessage
-  | SessionsMessage
-  | CopiesMessage
-  | RangeMessage
-  | FragmentOrder
-  | FragmentReport
-  | SurveyMessage
+  NodeMessage | SessionsMessage | CopiesMessage | RangeMessage | FragmentOrder | FragmentReport | SurveyMessage
 
 /** Those that tell who lives and leads, and the question whose delay would end a copy. Behind rows, a slow link would seem dead. */
 const OVERTAKING: ReadonlySet<unknown> = new Set<RangeMessage['kind']>([

@@ -526,7 +526,7 @@ function timing(raw: Raw): Timing | undefined {
 /** A line that is no TOML is left out, and the rest is read. */
 function tomlTable(text: string, name: string, attempt: Attempt): Record<string, unknown> {
   const lines = text.split('\n')
-  for (let left = 0; ; ) {
+  for (let left = 0; ;) {
     try {
       return parseToml(lines.join('\n'))
     } catch (error) {

@@ -240,7 +240,7 @@ export class Link {
   /** Whole messages. Until the promise is kept the connection's output queues up, and then its statement waits. */
   #received(bytes: Buffer): Promise<void> | undefined {
     try {
-      for (let at = 0; at < bytes.length; ) {
+      for (let at = 0; at < bytes.length;) {
         const end = at + 1 + bytes.readInt32BE(at + 1)
         if (this.#isGarbled && bytes[at] === ANSWER.row) throw garbled()
         if (bytes[at] === ANSWER.row) this.#reader.row(bytes, at + 7)
@@ -368,7 +368,7 @@ function statement(sql: string, parameters: readonly Parameter[] | undefined): B
 
 export function textsOf(bytes: Buffer, start: number, count: number): TextRow {
   const texts: (string | null)[] = []
-  for (let at = start; texts.length < count; ) {
+  for (let at = start; texts.length < count;) {
     const length = bytes.readInt32BE(at)
     at += 4
     texts.push(length < 0 ? null : bytes.toString('utf8', at, (at += length)))

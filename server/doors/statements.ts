@@ -28,7 +28,7 @@ export function wellFormed(text: string): string {
 /** Two at most, past white space, semicolons and comments, which nest. */
 function firstWords(sql: string): readonly string[] {
   const words: string[] = []
-  for (let at = 0, depth = 0; at < sql.length && words.length < 2; ) {
+  for (let at = 0, depth = 0; at < sql.length && words.length < 2;) {
     if (sql.startsWith('/*', at) || (depth > 0 && sql.startsWith('*/', at))) {
       depth += sql[at] === '/' ? 1 : -1
       at += 2

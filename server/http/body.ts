@@ -33,8 +33,9 @@ function decoded(body: Buffer, charset: string): string {
   const label = charset === 'utf-16' && body[0] === 0xfe ? 'utf-16be' : charset
   try {
     const decoder = new TextDecoder(label, { fatal: true })
-    // In one call Node 20 reads windows-1252 as Latin-1, which is right only where that was named.
-    return decoder.decode(body, { stream: charset.endsWith('1252') }) + decoder.decode()
+    // The web's names for Latin-1 all stand for windows-1252.
+    if (decoder.encoding === 'windows-1252' && !charset.endsWith('1252')) return body.toString('latin1')
+    return decoder.decode(body)
   } catch (error) {
     if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
     throw sqlError('22021', `the body is not ${charset}`)

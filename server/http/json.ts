@@ -36,7 +36,7 @@ function withMarks(text: string): string {
   let copied = 0
   for (let at = 0, depth = 0; at < text.length; at++) {
     const char = text[at]!
-    if (char === '"') for (at++; text[at] !== '"'; ) at += text[at] === '\\' ? 2 : 1
+    if (char === '"') for (at++; text[at] !== '"';) at += text[at] === '\\' ? 2 : 1
     else if (char === ']' || char === '}') depth--
     else if (char === '[' || char === '{') {
       if (++depth > DEPTH_MAX) throw sqlError('54001', `JSON can be nested ${DEPTH_MAX} deep at most`)

@@ -47,7 +47,7 @@ function printOf({ oid, element }: TypeName): Print {
 function arrayJson(text: string, delimiter: string, print: Print): string {
   if (!text.includes('{')) return `[${text === '' ? '' : text.split(' ').map(print).join(',')}]`
   let json = ''
-  for (let at = text.indexOf('{'); at < text.length; ) {
+  for (let at = text.indexOf('{'); at < text.length;) {
     const char = text[at]!
     let end = at + 1
     if (char === '{' || char === '}') json += char === '{' ? '[' : ']'

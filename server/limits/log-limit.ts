@@ -15,7 +15,7 @@ const OWN_LIMIT_MB = 256
 const LOOK_MS = 500
 
 export async function limitLog(engine: Engine, folder: string, megabytes: number, log: Log): Promise<void> {
-  for (let told: string | undefined; megabytes < OWN_LIMIT_MB; ) {
+  for (let told: string | undefined; megabytes < OWN_LIMIT_MB;) {
     await sleep(LOOK_MS, undefined, { ref: false })
     try {
       if (logBytes(folder) > megabytes * 2 ** 20) await engine.flush()

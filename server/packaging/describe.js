@@ -5,14 +5,15 @@ import { ROOT } from './addon-sources.js'
 
 /** Exports say their types, so each file is read alone. */
 export async function describe(entries, folder) {
-  const { transpileDeclaration, flattenDiagnosticMessageText } = (await import('typescript')).default
-  const compilerOptions = { declaration: true, isolatedDeclarations: true, verbatimModuleSyntax: true, target: 'es2023', module: 'nodenext' }
+  const { API, ModuleKind, ScriptTarget } = await import('typescript/sync')
+  using compiler = new API()
+  const compilerOptions = { declaration: true, isolatedDeclarations: true, verbatimModuleSyntax: true, target: ScriptTarget.ES2025, module: ModuleKind.NodeNext }
   rmSync(folder, { recursive: true, force: true })
   const files = new Set(entries)
   for (const file of files) {
     const source = readFileSync(join(ROOT, file), 'utf8')
-    const { outputText, diagnostics } = transpileDeclaration(source, { fileName: file, reportDiagnostics: true, compilerOptions })
-    for (const { messageText } of diagnostics) throw new Error(`${file}: ${flattenDiagnosticMessageText(messageText, '\n')}`)
+    const { outputText, diagnostics } = compiler.transpileDeclaration(source, { fileName: file, reportDiagnostics: true, compilerOptions })
+    for (const { text } of diagnostics ?? []) throw new Error(`${file}: ${text}`)
     // A program without @types/pg can do without the pool's type.
     const text = outputText.replace(/^import .* from 'pg';$/m, '// @ts-ignore\n$&')
     const described = join(folder, file.replace(/\.ts$/, '.d.ts'))

@@ -14,7 +14,6 @@ import { readFile, rm } from 'node:fs/promises'
 import { basename, dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { CACHE, checkoutScript, noteJoined, ROOT, stampOf, writeWhole } from '../bin/script-file.cjs'
-import { withSharedClasses } from './spreads.js'
 
 const SOURCES = ['server', 'sql', 'storage', 'replication', 'cluster-cli']
 const NO_SOURCES = /\/native\/build$|^server\/built$/
@@ -89,7 +88,7 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     write: false,
     metafile: true,
     platform: 'node',
-    target: 'node20',
+    target: 'node26',
     format: 'cjs',
     charset: 'ascii',
     // The text stays in memory. Names are kept, for stack traces.
@@ -158,7 +157,7 @@ const ownPlaces = {
     onLoad({ filter: /\.ts$/ }, async ({ path }) => {
       const text = await readFile(path, 'utf8')
       const place = (file) => `alopexUrl(${JSON.stringify(relative(ROOT, file))})`
-      const contents = withSharedClasses(text)
+      const contents = text
         .replaceAll('import.meta.url', place(path))
         .replaceAll('import.meta.dirname', `alopexPath(${place(dirname(path))})`)
       return { loader: 'ts', contents }

@@ -29,8 +29,7 @@ export interface Opening {
 }
 /** `refusal`: undefined when this node has another role. `code`: its SQLSTATE, which earlier releases do not tell. */
 export type Opened =
-  | { readonly pid: number; readonly secret: number }
-  | { readonly refusal?: string; readonly code?: string | undefined }
+  { readonly pid: number; readonly secret: number } | { readonly refusal?: string; readonly code?: string | undefined }
 
 const KINDS = ['data', 'open', 'opened', 'credit', 'end', 'reset'] as const
 type Kind = StrandFrame | 'open' | 'opened'

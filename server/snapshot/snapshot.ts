@@ -300,7 +300,7 @@ async function writeStore(folder: string, file: string, progress: Progress): Pro
   let bytes = 0
   try {
     const write = async (piece: Uint8Array): Promise<void> => {
-      for (let at = 0; at < piece.length; ) at += (await handle.write(piece, at)).bytesWritten
+      for (let at = 0; at < piece.length;) at += (await handle.write(piece, at)).bytesWritten
       bytes += piece.length
       progress.add(piece.length)
     }

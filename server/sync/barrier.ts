@@ -27,7 +27,7 @@ export async function waitForPeers(
     for (let round = Math.min(ids.length, 2); round > 0; round--) {
       const progress = new Map(ids.map((id) => [id, [new Progress(), new Progress()] as const]))
       const unapplied = new Map<string, number>()
-      for (late = ids; late.length > 0 && stop === undefined; ) {
+      for (late = ids; late.length > 0 && stop === undefined;) {
         await exchange.tick(false)
         let pause = late.some((id) => exchange.isConnected(id)) ? 0 : CALL_AGAIN_MS
         for (const id of late) {

@@ -63,7 +63,7 @@ export function forget(step: Step, id: string): Promise<boolean> {
 export async function prepareBatch(step: Step, remote: Remote): Promise<Sending> {
   const { now, policy } = step
   let { batchSize } = policy
-  for (let link = await linkTo(step, remote); link !== undefined && maySend(link, now, policy); ) {
+  for (let link = await linkTo(step, remote); link !== undefined && maySend(link, now, policy);) {
     const candidates = await candidatesAfter(step, link.acknowledged)
     if (candidates.length === 0 || (remote.pairsColumns && (await isRenaming(step)))) break
     const isRetry = isInFlight(link)

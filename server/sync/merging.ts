@@ -57,7 +57,7 @@ async function lastEntry({ sql }: Step): Promise<number> {
 /** Without `tables`: of all. */
 async function recordUpTo(ledger: Ledger, last: number, tables?: readonly string[]): Promise<void> {
   const [among, names] = tables === undefined ? ['', []] : ['AND table_name = ANY ($2)', [tables]]
-  for (let after = 0; after < last; ) {
+  for (let after = 0; after < last;) {
     const from = after
     after = await ledger.stepWithRows(async (step) => {
       const entries = await step.sql.query<RowName & { id: string }>(
@@ -192,7 +192,7 @@ export async function retryDue(ledger: Ledger): Promise<number> {
 export async function retryBlocked(ledger: Ledger): Promise<void> {
   const blocked = `SELECT ${NAME} FROM alopex_sync.unapplied WHERE code LIKE '23%'`
   const next = `${blocked} AND NOT has_failed UNION ALL (${blocked} AND has_failed ORDER BY due_at LIMIT ${DEAD_LETTERS_TRIED})`
-  for (let hasApplied = true; hasApplied; ) {
+  for (let hasApplied = true; hasApplied;) {
     const names = await ledger.database.query<RowName>(next)
     hasApplied = (await retryUntilStuck(ledger, names)) < names.length
   }
@@ -208,7 +208,7 @@ export async function retryAll(ledger: Ledger): Promise<void> {
 
 /** Gives how many are left. */
 async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promise<number> {
-  for (let left = names; left.length > 0; ) {
+  for (let left = names; left.length > 0;) {
     const stuck: RowName[] = []
     for (let from = 0; from < left.length; from += KNOT_ROWS_MAX) {
       const some = left.slice(from, from + KNOT_ROWS_MAX)

@@ -19,7 +19,7 @@ export async function isRenaming(step: Step): Promise<boolean> {
     WHERE stage = 'new' AND id > $1 AND operation = 'check' AND columns[1] = 'renamed'
     AND EXISTS (SELECT FROM alopex_sync.rows r WHERE r.table_name = o.table_name AND r.key = o.key
       AND coalesce(r.shown::json -> 1, 'null')::text <> '[]') ORDER BY id LIMIT 1`
-  for (let after = '0'; ; ) {
+  for (let after = '0'; ;) {
     const [entry] = await step.sql.query<{ id: string; table_name: string; key: string }>(text, [after])
     if (entry === undefined) return false
     const table = (await step.tables()).get(entry.table_name)

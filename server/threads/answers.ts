@@ -36,7 +36,7 @@ const body = new Body()
 /** Whether these are whole messages, of which the last is a Sync or a Query. */
 export function isComplete(chunk: Buffer, start: number, end: number): boolean {
   let type = 0
-  for (let at = start; at < end; ) {
+  for (let at = start; at < end;) {
     if (end - at < HEADER_BYTES) return false
     type = chunk[at]!
     const next = at + 1 + chunk.readInt32BE(at + 1)
@@ -72,7 +72,7 @@ export class Answers {
     out.reset()
     this.#portal = undefined
     let isOpen = false
-    for (let at = start; at < end; ) {
+    for (let at = start; at < end;) {
       const type = chunk[at]!
       const next = at + 1 + chunk.readInt32BE(at + 1)
       // A Sync on its own is no transaction; a Query would end that of the messages before it. Work is entered up to one Sync.

@@ -244,7 +244,7 @@ const joined = (first: Uint8Array, second: Uint8Array): Uint8Array => new Uint8A
 
 /** `answer`: whole messages, one character a byte. */
 function hasError(answer: string): boolean {
-  for (let at = 0; at < answer.length; ) {
+  for (let at = 0; at < answer.length;) {
     if (answer.charCodeAt(at) === ERROR_RESPONSE) return true
     let length = 0
     for (let i = 1; i <= 4; i++) length = length * 256 + answer.charCodeAt(at + i)

@@ -92,7 +92,7 @@ function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefi
   usedMb[own] = 1
   let failure: Error | undefined
   reports.listen()
-  worker.on('error', (error) => {
+  worker.on('error', (error: Error) => {
     failure = error
   })
   worker.on('exit', (code) => {

@@ -57,7 +57,7 @@ export async function* copyOut(client: pg.ClientBase, text: string): AsyncGenera
     () => true,
   )
   try {
-    for (let isLast = false; !isLast; ) {
+    for (let isLast = false; !isLast;) {
       if (pieces.length === 0) {
         const more = new Promise<boolean>((resolve) => {
           wake = () => resolve(false)

@@ -15,7 +15,7 @@ export async function runAll(
   statements: readonly string[],
   canWait = (_statement: string): boolean => false,
 ): Promise<readonly string[]> {
-  for (let rest = statements; rest.length > 0; ) {
+  for (let rest = statements; rest.length > 0;) {
     const later: string[] = []
     let failure: unknown
     for (const statement of rest) {

@@ -125,7 +125,7 @@ export function rowsOfEntries(way: EntryRows, { buffer: from, bytes, count }: Pa
   const variableBytes = way.hasVariable ? keyBytes : 0
   const to = Buffer.allocUnsafe(count * (PAGE_HEADER_BYTES + headBytes + slotBytes) + variableBytes).fill(0)
   let end = 0
-  for (let entry = 0; entry < bytes; ) {
+  for (let entry = 0; entry < bytes;) {
     const rowKey = entry + PAGE_HEADER_BYTES + lengths.getUint32(entry, true)
     locate(way.ofEntry, from, entry + PAGE_HEADER_BYTES + way.entryPrefixBytes)
     locate(way.ofRowKey, from, rowKey + way.rowPrefixBytes)

@@ -108,7 +108,7 @@ export class EntryRun {
         sortByByte({ words, entries: this.#entries }, spare, group, shift)
         yield
       }
-      for (let at = from; at < to && shared < Infinity; ) {
+      for (let at = from; at < to && shared < Infinity;) {
         at = this.#divide(words, { from: at, to, depth: shared + WORD_BYTES }, groups)
         yield
       }

@@ -97,7 +97,7 @@ export function readBytes(
 export function writeBytes(txn: Txn, database: Oid, object: number, offset: number, bytes: Uint8Array): void {
   if (bytes.length === 0) return
   const row = readObject(txn, database, object, true)!
-  for (let done = 0; done < bytes.length; ) {
+  for (let done = 0; done < bytes.length;) {
     const at = offset + done
     const within = at % PAGE_BYTES
     const part = bytes.subarray(done, done + PAGE_BYTES - within)

@@ -191,7 +191,7 @@ export function unpack({ buffer, bytes }: Page, rows: number[], among: readonly 
     sieve.fill(0)
     for (let i = 0; i < among.length; i++) sieve[among[i]! & SIEVE_MASK] = 1
   }
-  for (let o = 0; o < bytes; ) {
+  for (let o = 0; o < bytes;) {
     let at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
     o = at + buffer.readUInt32LE(o + 4)
     let row = buffer.readUIntBE(at - NUMBER_BYTES, NUMBER_BYTES)

@@ -197,7 +197,7 @@ export function columnStatistics(
   })
   const runs: Run[] = []
   let xy = 0
-  for (let i = 0; i < sorted.length; ) {
+  for (let i = 0; i < sorted.length;) {
     let end = i
     while (end < sorted.length && compare(sorted[end]!.value, sorted[i]!.value) === 0) {
       passNode()

@@ -79,7 +79,7 @@ async function rebuild(server: RuledServer, database: DatabaseRow, index: Relati
 
 async function turnHome({ kv }: RuledServer, database: Oid, index: RelationRow): Promise<void> {
   let { from, to } = relationSpan(database, index)
-  for (let isDone = false; !isDone; ) {
+  for (let isDone = false; !isDone;) {
     const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 0, lockTimeoutMs: () => 0 })
     txn.beginStatement()
     const scanner = txn.scan({ from, to })

@@ -603,7 +603,7 @@ class Node implements EmbeddedDatabase, Server {
     const isReading = ({ pid, running, transaction }: Backend): boolean =>
       this.backends.has(pid) && (running || transaction.block !== 'idle')
     let readers = [...this.backends.values()].filter(isReading)
-    for (const end = performance.now() + graceMs; readers.length > 0 && performance.now() < end; ) {
+    for (const end = performance.now() + graceMs; readers.length > 0 && performance.now() < end;) {
       await new Promise((resolve) => setTimeout(resolve, 2))
       readers = readers.filter(isReading)
     }

@@ -46,10 +46,10 @@ function valuesAtEnd(kv: Kv, catalog: Catalog, table: RelationRow, column: Colum
   try {
     txn.beginStatement()
     const scanner = txn.scan(rowSpan(catalog.databaseOid, table), { reverse })
-    for (let bytes = 0; values.length < END_ROWS && bytes < END_BYTES; ) {
+    for (let bytes = 0; values.length < END_ROWS && bytes < END_BYTES;) {
       const page = scanner.next(PAGE_ROWS)
       if (page === undefined) break
-      for (let o = 0; o < page.bytes; ) {
+      for (let o = 0; o < page.bytes;) {
         const at = o + PAGE_HEADER_BYTES + page.buffer.readUInt32LE(o)
         values.push(read(page.buffer, at)[0]!)
         o = at + page.buffer.readUInt32LE(o + 4)

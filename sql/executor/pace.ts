@@ -148,7 +148,7 @@ export class Bites {
         yield step
         continue
       }
-      for (let from = 0; from < step.length; ) {
+      for (let from = 0; from < step.length;) {
         const to = Math.min(step.length, from + this.#rows, from + rowsMax)
         this.#began = performance.now()
         yield from === 0 && to === step.length ? step : step.slice(from, to)

@@ -106,7 +106,7 @@ export function compileTransitionScan({ name }: Of<'transition-scan'>, { catalog
     *run(x) {
       const rows = x.context.transitions?.get(name)
       if (rows === undefined) throw sqlError('55000', `transition table "${name}" has ended with its trigger`)
-      for (let at = 0; at < rows.count; ) {
+      for (let at = 0; at < rows.count;) {
         const batch: RowBatch = []
         while (at < rows.count && !isFull(batch, BATCH_ROWS)) batch.push(rows.at(at++, catalog).slice())
         yield batch

@@ -8,7 +8,7 @@ import loaded from 'libpg-query/wasm/libpg-query.js'
 import type { GrammarFactory } from './grammar.js'
 
 const TIERING_BUDGET = 300_000_000
-const USUAL_TIERING_BUDGET = 1_800_000
+const USUAL_TIERING_BUDGET = 13_000_000
 
 const folder = dirname(createRequire(import.meta.url).resolve('libpg-query'))
 export const factoryFile = join(folder, 'libpg-query.js')
@@ -21,16 +21,11 @@ export const compiled = compile(readFileSync(join(folder, 'libpg-query.wasm')))
  */
 function compile(bytes: Buffer<ArrayBuffer>): WebAssembly.Module {
   // V8's flags are the whole process's, and may be its owner's.
-  if (!isMainThread || !isUsualBudget()) return new WebAssembly.Module(bytes)
+  if (!isMainThread || process.execArgv.some((flag) => flag.includes('wasm'))) return new WebAssembly.Module(bytes)
   setFlagsFromString(`--wasm-tiering-budget=${TIERING_BUDGET}`)
   try {
     return new WebAssembly.Module(bytes)
   } finally {
     setFlagsFromString(`--wasm-tiering-budget=${USUAL_TIERING_BUDGET}`)
   }
-}
-
-/** From V8 12 on it is another. */
-function isUsualBudget(): boolean {
-  return process.versions.v8.startsWith('11.') && !process.execArgv.some((flag) => flag.includes('wasm'))
 }

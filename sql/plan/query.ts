@@ -138,9 +138,7 @@ export interface OrderKey {
 }
 
 export type Distinct =
-  | { readonly kind: 'none' }
-  | { readonly kind: 'all' }
-  | { readonly kind: 'on'; readonly targets: readonly number[] }
+  { readonly kind: 'none' } | { readonly kind: 'all' } | { readonly kind: 'on'; readonly targets: readonly number[] }
 
 export type FrameBound =
   | { readonly kind: 'unbounded-preceding' | 'unbounded-following' | 'current-row' }

@@ -229,7 +229,7 @@ function checkKeys(answer: Answer, { columns, call }: Tree): void {
 
 /** Two at a time, by Marsaglia's polar method. */
 function* normalNumbers(random: () => number, count: number, mean: number, deviation: number): Iterable<Value> {
-  for (let given = 0; given < count; ) {
+  for (let given = 0; given < count;) {
     let [x, y, square] = [0, 0, 1]
     while (square >= 1) {
       x = 2 * random() - 1

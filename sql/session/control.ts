@@ -416,7 +416,7 @@ function constraintsNamed(
 function withParts(relations: readonly RelationRow[], constraints: readonly Oid[]): readonly Oid[] {
   const all = new Set(constraints)
   const parts = relations.flatMap((row) => row.constraints.filter(({ parent }) => parent !== undefined))
-  for (let before = 0; before < all.size; ) {
+  for (let before = 0; before < all.size;) {
     before = all.size
     for (const { oid, parent } of parts) if (all.has(parent!)) all.add(oid)
   }

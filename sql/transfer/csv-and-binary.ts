@@ -73,7 +73,7 @@ export class HeaderLine {
 
   #fieldsOf(line: Buffer): (string | null)[] {
     const fields: (string | null)[] = []
-    for (let start = 0; start <= line.length; ) {
+    for (let start = 0; start <= line.length;) {
       const found = firstUnescaped(line, start, [this.#options.delimiter.charCodeAt(0)])
       const end = found < 0 ? line.length : found
       const isNull = line.toString('utf8', start, end) === this.#options.null

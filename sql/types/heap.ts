@@ -12,6 +12,7 @@
  * The other threads count all heaps together, and what they refuse goes back to the sessions' thread. That one counts only its own:
  * no statement fails for having had threads.
  */
+import { totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { sqlError } from './error.ts'
@@ -22,8 +23,9 @@ const GAIN_MIN = 0.1
 const TIGHT_FROM = 0.3
 const SCARCE_FROM = 0.5
 const TAKEN_UP_TO = 0.75
+const MB = 2 ** 20
 /** The limit includes what young objects have; they do not stay there. */
-const YOUNG_BYTES = 48 * 2 ** 20
+const YOUNG_BYTES = youngBytes(Math.min(totalmem(), process.constrainedMemory() || Infinity))
 /** V8's limit is one of pages, and texts of 100 kB leave up to a third of each empty. */
 const WASTE_MAX = 1.5
 /** Pages have gaps that can be used again, so they count a little less. */
@@ -33,7 +35,6 @@ const LET_GO_MS = 100
 /** Until then others may go so far beyond their mark. */
 const GRACE = 0.15
 let isCollecting = false
-const MB = 2 ** 20
 /** Another thread that has no more than this is not why the heaps are full. */
 const BARE_BYTES = 48 * MB
 
@@ -44,6 +45,11 @@ export interface SharedHeaps {
   readonly bytesMax: number
 }
 let shared: SharedHeaps | undefined
+
+/** V8 does not tell: three spaces, each a 128th of the memory as a power of two, from 2 to 32 MB. */
+function youngBytes(memory: number): number {
+  return 3 * Math.min(32 * MB, Math.max(2 * MB, 2 ** Math.ceil(Math.log2(memory / 128))))
+}
 
 export const heapBytesMax = (): number => getHeapStatistics().heap_size_limit - YOUNG_BYTES
 

@@ -162,7 +162,7 @@ export class WriteBatch implements Batch {
     const parts: WriteBatch[] = []
     let start = HEADER_BYTES
     let count = 0
-    for (let at = start; at < this.#length; ) {
+    for (let at = start; at < this.#length;) {
       const next = this.#behindRecord(at)
       if (count > 0 && next - start > bytes - HEADER_BYTES) {
         parts.push(this.#copyOf(start, at, count))

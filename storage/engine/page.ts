@@ -86,7 +86,7 @@ export function rowsOf(page: Page): Row[] {
 /** The same rows as a page, a deletion mark as a row without a value. */
 export function pageOfEntries({ buffer, start, end }: Entries): Page {
   const page = new PageBuilder(end - start)
-  for (let o = start; o < end; ) {
+  for (let o = start; o < end;) {
     const from = o + ENTRY_HEADER_BYTES
     const to = from + u32(buffer, o)
     const length = u32(buffer, o + 4)

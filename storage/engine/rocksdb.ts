@@ -336,7 +336,7 @@ class Rocks implements RocksEngine {
     if (bytes > this.#keys.length) this.#keys = Buffer.allocUnsafeSlow(bytes * 2)
     const from = new DataView(buffer.buffer, buffer.byteOffset, bytes)
     const to = new DataView(this.#keys.buffer, this.#keys.byteOffset, bytes)
-    for (let row = 0, o = 0; row < bytes; ) {
+    for (let row = 0, o = 0; row < bytes;) {
       const length = from.getUint32(row + 4, true)
       const start = row + PAGE_HEADER_BYTES + from.getUint32(row, true)
       to.setUint32(o, length, true)

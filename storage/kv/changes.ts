@@ -364,7 +364,7 @@ async function* versionsAfter(
 /** Leaps from index to index, over those that have not changed. */
 function* changedSpans(engine: Engine, spans: readonly KeySpan[], after: Timestamp, at: Timestamp): Generator<KeySpan> {
   for (const { from, to } of spans)
-    for (let next = from; next < to; ) {
+    for (let next = from; next < to;) {
       const first = firstKey(engine, { from: next, to }, at)
       if (first === undefined) break
       const span = overlap({ from, to }, prefixSpan(first.slice(0, indexPrefixLength(first)) as Key))

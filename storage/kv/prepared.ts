@@ -172,7 +172,7 @@ interface Replayed {
 }
 
 function replay({ txn, locked, keysKeptIn }: Replayed, part: Buffer): void {
-  for (let at = 0; at < part.length; ) {
+  for (let at = 0; at < part.length;) {
     const valueAt = at + 8 + part.readUInt32LE(at)
     const valueBytes = part.readUInt32LE(at + 4)
     const key = part.latin1Slice(at + 8, valueAt) as Key

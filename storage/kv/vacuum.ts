@@ -134,7 +134,7 @@ export class Vacuum {
   /** Leaps from index to index over the commit's keys. */
   #rememberIndexes(writes: WriteBuffer, at: Timestamp): void {
     const position = { leaf: 0, slot: 0 }
-    for (let entry = writes.entryAt(position); entry !== undefined; ) {
+    for (let entry = writes.entryAt(position); entry !== undefined;) {
       const key = writes.keyOf(entry)
       const prefix = key.slice(0, indexPrefixLength(key)) as Key
       writes.seek(position, prefixSpan(prefix).to)
@@ -261,7 +261,7 @@ export class Vacuum {
   /** Returns those that are in the batch: they come back to `#removals` if it is refused. */
   #removeSpans(batch: Batch, watermark: Timestamp): readonly Removal[] {
     const removed: Removal[] = []
-    for (let i = 0; i < this.#removals.length; ) {
+    for (let i = 0; i < this.#removals.length;) {
       const removal = this.#removals[i]!
       if (removal.at > watermark || this.hasToWait(removal.span) || this.#hasToDiscard(removal)) {
         i++

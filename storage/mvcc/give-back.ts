@@ -16,7 +16,7 @@ export function giveBack(buffers: readonly ArrayBuffer[]): void {
 
 function some(): void {
   const taken: ArrayBuffer[] = []
-  for (let bytes = 0; bytes < BYTES_AT_ONCE && waiting.length > 0; ) {
+  for (let bytes = 0; bytes < BYTES_AT_ONCE && waiting.length > 0;) {
     const buffer = waiting.pop()!
     bytes += buffer.byteLength
     taken.push(buffer)

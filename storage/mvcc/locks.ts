@@ -374,7 +374,7 @@ export class LockTable {
     for (const wait of granted) queue.waits.splice(queue.waits.indexOf(wait), 1)
     let ahead = 0
     // Behind a wait for the strongest mode nobody can go on: a hot row's long queue costs nothing here.
-    for (let i = 0; i < queue.waits.length && (ahead & this.#strongest) === 0; ) {
+    for (let i = 0; i < queue.waits.length && (ahead & this.#strongest) === 0;) {
       const wait = queue.waits[i]!
       const isBehind =
         (this.modes.conflicts[wait.mode]! & ahead) !== 0 && this.#conflictsWithWaits(wait.owner, queue, wait.mode, i)

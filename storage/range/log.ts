@@ -78,8 +78,7 @@ export interface Coordinating {
 }
 
 export type LogRole =
-  | { readonly kind: 'leader'; readonly term: Term }
-  | { readonly kind: 'follower'; readonly leader: NodeId | undefined }
+  { readonly kind: 'leader'; readonly term: Term } | { readonly kind: 'follower'; readonly leader: NodeId | undefined }
 
 /** What a log calls back: the range's own keys in the engine. */
 export interface RangeMachine {

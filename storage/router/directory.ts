@@ -71,7 +71,7 @@ export const isWhole = ({ ranges }: Directory): boolean => ranges.length === 1
 /** The place in `ranges` of the one that has the key. */
 export function placeOf({ ranges }: Directory, key: Key): number {
   let low = 0
-  for (let high = ranges.length - 1; low < high; ) {
+  for (let high = ranges.length - 1; low < high;) {
     const middle = (low + high + 1) >> 1
     if (ranges[middle]!.from <= key) low = middle
     else high = middle - 1

@@ -267,7 +267,7 @@ export class Whereabouts {
   #firstBehind(key: Key): number {
     const { listed } = this.#spans
     let low = 0
-    for (let high = listed.length; low < high; ) {
+    for (let high = listed.length; low < high;) {
       const middle = (low + high) >> 1
       if (listed[middle]!.to > key) high = middle
       else low = middle + 1

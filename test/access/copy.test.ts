@@ -1,5 +1,5 @@
 /** COPY's text format by bytes, and bulk loads; messages are PostgreSQL 15's. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { compileEnv } from '../../sql/executor/executor.ts'
 import { createBulkInserter } from '../../sql/executor/modify/copy.ts'
@@ -156,7 +156,7 @@ describe('the text format', () => {
       /^22021 \| invalid byte sequence for encoding "UTF8": 0xe2 0x28 0xa1 \|/,
     )
   })
-  it('gives back what was written', () => {
+  it('gives back what was written', async () => {
     const value = fc.tuple(
       fc.option(fc.integer()),
       fc.option(
@@ -169,7 +169,7 @@ describe('the text format', () => {
       ),
     )
     const delimiter = fc.constantFrom('\t', ',', '|', '-')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(value, { maxLength: 5 }), delimiter, (rows, by) => {
         const options = { delimiter: by, null: '\\N' }
         const writer = new CopyTextWriter(AB, options, context)

@@ -36,8 +36,7 @@ export interface Step {
 }
 
 export type Figure =
-  | { readonly kind: 'value'; readonly value: number }
-  | { readonly kind: 'failed'; readonly why: string }
+  { readonly kind: 'value'; readonly value: number } | { readonly kind: 'failed'; readonly why: string }
 
 export interface Result {
   readonly step: Step

@@ -59,7 +59,7 @@ const forKeys = (request: (key: number) => string): Buffer[] =>
   Array.from({ length: KEYS }, (_, i) => Buffer.from(request(((i * 7919) % KEYS) + 1)))
 
 async function saying(child: ChildProcess, pattern: RegExp): Promise<string> {
-  for (let said = ''; ; ) {
+  for (let said = ''; ;) {
     said += (
       await Promise.race([
         once(child.stdout!, 'data'),

@@ -305,7 +305,7 @@ function copies(plan: Plan): Step[] {
 async function writeAccounts(file: string, rows: number): Promise<void> {
   const out = createWriteStream(file)
   const filler = ' '.repeat(84)
-  for (let aid = 1; aid <= rows; ) {
+  for (let aid = 1; aid <= rows;) {
     let text = ''
     for (const end = Math.min(aid + 10_000, rows + 1); aid < end; aid++) {
       text += `${aid}\t${1 + Math.floor((aid - 1) / 100_000)}\t0\t${filler}\n`

@@ -1,5 +1,5 @@
 /** Descriptors survive being written as JSON, whatever values their expressions hold. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { decodeDescriptor, encodeDescriptor, fromJson, toJson } from '../../sql/catalog/store/codec.ts'
 import {
@@ -71,8 +71,8 @@ const tree = fc.letrec((tie) => ({
   ),
 })).tree
 
-test('every tree comes back as it was', () => {
-  fc.assert(
+test('every tree comes back as it was', async () => {
+  await fc.assert(
     fc.property(tree, (before) => {
       expect(roundTrip(before)).toEqual(before)
     }),

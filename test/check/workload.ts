@@ -144,7 +144,7 @@ export class Writer {
 
   async #run(): Promise<void> {
     const { open, paceMs } = this.#options
-    for (let last: Error | undefined; !this.#isOver; ) {
+    for (let last: Error | undefined; !this.#isOver;) {
       let door: Door | undefined
       try {
         door = await this.#inTime(Promise.resolve(open(last)))

@@ -3,7 +3,7 @@
  * functions and triggers by their own migrations, take jobs with SKIP LOCKED and wake each other with NOTIFY.
  */
 import { Logger, makeWorkerUtils, run } from 'graphile-worker'
-import PgBoss from 'pg-boss'
+import { PgBoss } from 'pg-boss'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { TestServer } from '../support/server.ts'
 import { startTarget } from '../support/target.ts'
@@ -31,8 +31,11 @@ describe('job queues', () => {
     const [one, other] = [await start(), await start()]
     await one.createQueue('mail')
     await one.createQueue('failed')
-    await one.createQueue('once', { name: 'once', policy: 'short', retryLimit: 0, deadLetter: 'failed' })
-    await one.insert(Array.from({ length: JOBS }, (_, n) => ({ name: 'mail', data: { n } })))
+    await one.createQueue('once', { policy: 'short', retryLimit: 0, deadLetter: 'failed' })
+    await one.insert(
+      'mail',
+      Array.from({ length: JOBS }, (_, n) => ({ data: { n } })),
+    )
     const done: number[] = []
     await new Promise<void>((resolve) => {
       for (const boss of [one, other, one, other])
@@ -49,7 +52,7 @@ describe('job queues', () => {
     const [job] = await other.fetch('once')
     await other.fail('once', job!.id, { why: 'no' })
     expect((await one.fetch('failed')).map((each) => each.data)).toEqual([{ x: 1 }])
-    await Promise.all([one, other].map((boss) => boss.stop({ wait: true, graceful: true })))
+    await Promise.all([one, other].map((boss) => boss.stop({ graceful: true })))
     expect(errors).toEqual([])
   })
 

@@ -1,6 +1,7 @@
 /** Kysely: migrations (with their lock), introspection, queries of every kind, transactions, changed tables. */
-import { type Generated, Kysely, type Migration, Migrator, PostgresDialect, sql } from 'kysely'
+import { type Generated, Kysely, PostgresDialect, sql } from 'kysely'
 import { jsonArrayFrom } from 'kysely/helpers/postgres'
+import { type Migration, Migrator } from 'kysely/migration'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { TestServer } from '../support/server.ts'

@@ -90,7 +90,11 @@ describe.skipIf(isPostgres)('pgvector', () => {
       [[2, 2, 2.5], new SparseVector({ 0: 2, 2: 1 }, 3), '101'],
       [[1, 1, 2], new SparseVector({ 0: 1, 1: 1, 2: 2 }, 3), '111'],
     ] as const)
-      await client.query('insert into other (h, s, b) values ($1, $2, $3)', [pgvector.toSql(h), pgvector.toSql(s), b])
+      await client.query('insert into other (h, s, b) values ($1, $2, $3)', [
+        pgvector.toSql([...h]),
+        pgvector.toSql(s),
+        b,
+      ])
     const { rows } = await client.query('select h, s, b from other order by id')
     expect(rows[1]).toMatchObject({ h: [2, 2, 2.5], b: '101' })
     expect(rows.map((row) => (row.s as SparseVector).toArray())).toEqual([

@@ -48,7 +48,7 @@ test('helpers for rows, columns and lists', async () => {
   ])
 })
 test('arrays and json as parameters', async () => {
-  const [row] = await sql`select ${sql.array([1, 2, 3])}::int[] as a, ${sql.json({ x: [1] })}::jsonb as j, ${
+  const [row] = await sql`select ${[1, 2, 3]}::int[] as a, ${sql.json({ x: [1] })}::jsonb as j, ${
     [
       ['a', 'b'],
       ['c', 'd'],

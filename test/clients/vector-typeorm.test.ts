@@ -187,7 +187,7 @@ describe.skipIf(!hasVectors)('TypeORM', () => {
         .getMany()
       return found.map(({ id }) => id)
     }
-    const near = pgvector.toSql([1, 1, 1])
+    const near = pgvector.toSql([1, 1, 1])!
     for (const column of ['embedding', 'half']) {
       expect(await nearest(`${column} <->`, near)).toEqual([1, 3, 2])
       expect(await nearest(`${column} <#>`, near)).toEqual([2, 3, 1])

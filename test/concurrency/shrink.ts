@@ -3,10 +3,10 @@ import type { Program } from './program.ts'
 
 export async function shrink(program: Program, stillFails: (smaller: Program) => Promise<boolean>): Promise<Program> {
   let best = program
-  for (let isSmaller = true; isSmaller; ) {
+  for (let isSmaller = true; isSmaller;) {
     isSmaller = false
     // After a success the next candidates are made from the smaller program, from the same place on.
-    for (let at = 0; ; ) {
+    for (let at = 0; ;) {
       const next = [...candidates(best)][at]
       if (next === undefined) break
       if (await stillFails(next)) {

@@ -81,7 +81,7 @@ function scan(line: string, from: State): Scanned {
   let { quote, isEscaping, comment, parens, atomic, isPending } = from
   let code = ''
   let lastWord = ''
-  for (let i = 0; i < line.length; ) {
+  for (let i = 0; i < line.length;) {
     const rest = line.slice(i)
     const char = line[i]!
     if (comment > 0) {

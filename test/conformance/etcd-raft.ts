@@ -358,7 +358,7 @@ function worldRunner(): (command: ScriptCommand) => string {
 
   function stabilize(numbers: readonly number[]): void {
     const some = numbers.length > 0 ? numbers : members.map((_, place) => place + 1)
-    for (let isDone = false; !isDone; ) {
+    for (let isDone = false; !isDone;) {
       isDone = true
       const work = (id: number, text: string, run: () => void): void => {
         isDone = false

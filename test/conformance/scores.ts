@@ -59,7 +59,7 @@ function readPassing(suite: string): Map<string, Set<number>> {
 function ranges(numbers: readonly number[]): string {
   const sorted = numbers.toSorted((a, b) => a - b)
   const parts: string[] = []
-  for (let i = 0; i < sorted.length; ) {
+  for (let i = 0; i < sorted.length;) {
     let end = i
     while (sorted[end + 1] === sorted[end]! + 1) end++
     parts.push(end === i ? `${sorted[i]}` : `${sorted[i]}-${sorted[end]}`)

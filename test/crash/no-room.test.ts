@@ -102,7 +102,7 @@ test.runIf(canMount)(
     const path = join(folder, 'whole')
     const engine = openRocksEngine({ path })
     const readers: Scanner[] = []
-    for (let refused = false, n = 0; !refused; ) {
+    for (let refused = false, n = 0; !refused;) {
       const from = n
       while (n < from + 50 && !refused) {
         await write(engine, n).then(

@@ -55,7 +55,7 @@ test('tables whose defaults show the same oids keep their own', async () => {
   const twin = Number.parseInt(await ask(`SELECT 'early'::regclass::oid`), 10) + 2 ** 21
   await ask('BEGIN')
   const editor = ((await session()) as unknown as Backend).transaction.edit()
-  for (let last = 0; last < twin - 1; ) last = editor.nextOid()
+  for (let last = 0; last < twin - 1;) last = editor.nextOid()
   await ask('COMMIT')
   await ask(`CREATE TABLE late ${columns}`)
   expect(await ask(`SELECT 'late'::regclass::oid`)).toBe(`${twin}\nSELECT 1`)

@@ -1,5 +1,5 @@
 /** Rows that are made of an index's entries are those that the table has. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
 
@@ -51,9 +51,9 @@ const cases = fc.record({
   isUnique: fc.boolean(),
 })
 
-test('of any types, directions and primary keys', () =>
-  fc.assert(
-    fc.asyncProperty(cases, async ({ types, orders, indexed, primary, isUnique }) => {
+test('of any types, directions and primary keys', async () =>
+  await fc.assert(
+    fc.property(cases, async ({ types, orders, indexed, primary, isUnique }) => {
       const values = types.map((type, i) => {
         const choices = VALUES[type]!.map((value) => `'${value}'`)
         const count = choices.length + (primary.includes(COLUMNS[i]!) ? 0 : 1)

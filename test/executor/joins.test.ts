@@ -1,5 +1,5 @@
 /** Every join, by every method, in memory and from files, against two loops. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compilePlan } from '../../sql/executor/executor.ts'
 import { BATCH_ROWS } from '../../sql/executor/operator.ts'
@@ -63,8 +63,8 @@ const inOrder = (rows: readonly Row[]) =>
   )
 
 describe.each(JOINS)('%s join', (join) => {
-  it('by hash, by merge and by loops gives what two loops give', () => {
-    fc.assert(
+  it('by hash, by merge and by loops gives what two loops give', async () => {
+    await fc.assert(
       fc.property(anyRows(12), anyRows(12), fc.constantFrom(1, 2), fc.boolean(), (left, right, width, residual) => {
         // The residual condition: the left number is not 3 (over the joined row).
         const on = residual ? op(column(0), '<>', constant(3)) : undefined

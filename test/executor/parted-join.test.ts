@@ -1,5 +1,5 @@
 /** Hash joins that outgrow work_mem, beside PostgreSQL: each kind of key, join and consumer. `RUNS` and `SEED` ask for more. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -89,7 +89,7 @@ describe.skipIf(postgresBin() === undefined)('joins through files', { timeout: 3
 
   test.each(Object.entries({ joins, subqueries }))('the rows are PostgreSQL’s: %s', async (_, query) => {
     const { SEED = 1, RUNS = 60 } = process.env
-    for (const asked of fc.sample(query, { seed: Number(SEED), numRuns: Number(RUNS) })) await expectSame(asked)
+    for (const asked of await fc.sample(query, { seed: Number(SEED), numRuns: Number(RUNS) })) await expectSame(asked)
   })
 
   test.each([

@@ -1,5 +1,5 @@
 /** Sorting, grouping, set operations: against plain models, over and under work_mem. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compilePlan } from '../../sql/executor/executor.ts'
 import { BATCH_ROWS } from '../../sql/executor/operator.ts'
@@ -43,8 +43,8 @@ describe('sort', () => {
     const expected = rows.toSorted((a, b) => Number(a[0]) - Number(b[0]) || Number(a[1]) - Number(b[1]))
     expect(run(plan, undefined, { workMemBytes: 1000 })).toEqual(expected)
   })
-  it('orders as comparing does, whatever the method', () => {
-    fc.assert(
+  it('orders as comparing does, whatever the method', async () => {
+    await fc.assert(
       fc.property(
         fc.array(anyRow, { maxLength: 40 }),
         anyKeys,
@@ -177,8 +177,8 @@ describe('aggregate', () => {
     })
   }
   const outputs = [int8, int8, int8, text, int8, int8]
-  it('by hash and in order gives what a map gives', () => {
-    fc.assert(
+  it('by hash and in order gives what a map gives', async () => {
+    await fc.assert(
       fc.property(
         fc.array(small, { maxLength: 60 }),
         fc.subarray([0, 1, 2], { minLength: 1 }),
@@ -320,8 +320,8 @@ describe('set operations', () => {
     ['intersect', false],
     ['except', true],
     ['except', false],
-  ] as const)('%s, all: %s', (name, all) => {
-    fc.assert(
+  ] as const)('%s, all: %s', async (name, all) => {
+    await fc.assert(
       fc.property(anyRows, anyRows, (left, right) => {
         const count = (rows: readonly Row[], row: Row) =>
           rows.filter((each) => JSON.stringify(each) === JSON.stringify(row)).length

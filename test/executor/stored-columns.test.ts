@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { type Embedded, openEmbedded } from '../session/embedded.ts'
@@ -20,14 +20,17 @@ afterAll(async () => {
 
 test('LIKE and equality on stored texts', async () => {
   const pieces = (...each: string[]) => fc.string({ unit: fc.constantFrom(...each), maxLength: 5 })
-  const texts = fc.sample(pieces('a', 'ab', 'aba', 'é', '😀', '%', '\\', ' '), { seed: 1, numRuns: 1800 })
+  const texts = await fc.sample(pieces('a', 'ab', 'aba', 'é', '😀', '%', '\\', ' '), { seed: 1, numRuns: 1800 })
   const rows = Array.from({ length: 600 }, (_, i) =>
     [0, 600, 1200].map((from) => ((i + from) % 13 === 0 ? 'null' : `'${texts[from + i]}'`)),
   )
   await database.ask('create table texts (a text, b varchar(30), c char(16))')
   await database.ask(`insert into texts values ${rows.map((row) => `(${row})`)}`)
   await database.ask(`alter table texts add d text default 'abab', add e text; analyze texts`)
-  const drawn = fc.sample(pieces('%', '%', '_', 'a', 'ab', 'aba', 'éa', '😀a', '\\%', '\\\\'), { seed: 2, numRuns: 90 })
+  const drawn = await fc.sample(pieces('%', '%', '_', 'a', 'ab', 'aba', 'éa', '😀a', '\\%', '\\\\'), {
+    seed: 2,
+    numRuns: 90,
+  })
   let matched = 0
   for (const [i, drawnOne] of drawn.entries()) {
     const [p, q] = [i % 3 === 0 ? `%${drawnOne}%` : drawnOne, drawn[(i * 7) % drawn.length]!]
@@ -48,7 +51,9 @@ test('LIKE and equality on stored texts', async () => {
 
 test('the first rows by a stored text', async () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'B', 'b', ' ', 'é', 'ü', '\uff21', '😀'), maxLength: 4 })
-  const rows = fc.sample(text, { seed: 4, numRuns: 900 }).map((each, i) => (i % 200 === 7 ? '(null)' : `('${each}')`))
+  const rows = (await fc.sample(text, { seed: 4, numRuns: 900 })).map((each, i) =>
+    i % 200 === 7 ? '(null)' : `('${each}')`,
+  )
   await database.ask(
     `create table names (id serial, name text); insert into names (name) values ${rows}; analyze names`,
   )
@@ -67,9 +72,9 @@ test('members of stored documents, large and small, are those of their trees', a
   const around = (inner: fc.Arbitrary<unknown>) => fc.dictionary(fc.constantFrom(...keys), inner)
   const level = (inner: fc.Arbitrary<unknown>) =>
     fc.oneof(leaf, around(inner), around(inner), fc.array(inner, { maxLength: 2 }))
-  const documents = fc
-    .sample(level(level(level(leaf))), { seed: 3, numRuns: 240 })
-    .map((each) => `'${JSON.stringify(each)}'`)
+  const documents = (await fc.sample(level(level(level(leaf))), { seed: 3, numRuns: 240 })).map(
+    (each) => `'${JSON.stringify(each)}'`,
+  )
   documents.push('null', `'{"a": {"a": 1, "b": "${'x'.repeat(300_000)}"}, "b": 2}'`)
   await database.ask(`create table documents (id serial primary key, d jsonb, e jsonb);
     insert into documents (d, e) values ${documents.map((each, i) => `(${each}, ${documents.at(i - 1)})`)}; analyze documents;

@@ -11,11 +11,7 @@ import { catalog, column, constant, node, OID, op, sortKey, values } from './fix
 const { int4, int8, text, float8 } = OID
 
 export type Bound =
-  | 'unbounded preceding'
-  | 'current row'
-  | 'unbounded following'
-  | `${number} preceding`
-  | `${number} following`
+  'unbounded preceding' | 'current row' | 'unbounded following' | `${number} preceding` | `${number} following`
 export interface WindowCase {
   readonly call: string
   readonly filter: boolean

@@ -102,7 +102,7 @@ test('a body is read as its headers say, or refused', async () => {
     return status === 200 ? (await get('coded')).value : status
   }
   const wide = Buffer.from('\ufeff["é"]', 'utf16le')
-  expect(await stored(Buffer.from('café', 'latin1'), 'text/plain; charset=ISO-8859-1')).toBe('café')
+  expect(await stored(Buffer.from('café\x80', 'latin1'), 'text/plain; charset=ISO-8859-1')).toBe('café\x80')
   expect(await stored(Buffer.of(0x80, 0x93), 'text/plain; charset=windows-1252')).toBe('€“')
   expect(await stored(wide, 'text/plain;charset="utf-16"')).toBe('["é"]')
   expect(await stored(Buffer.from(wide).swap16(), 'application/json; charset=utf-16')).toEqual(['é'])

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { json as readJson } from 'node:stream/consumers'
 import { decode, ExtData, encode } from '@msgpack/msgpack'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
@@ -305,7 +305,7 @@ test('a saga that is written down is never answered with an error, and those tha
   await there('delete from alopex.sagas')
 })
 
-test('every value of MessagePack is a payload, and no part of one', () => {
+test('every value of MessagePack is a payload, and no part of one', async () => {
   const leaves = [
     fc.uint8Array({ maxLength: 300 }),
     fc.string({ maxLength: 300, size: 'max' }),
@@ -315,7 +315,7 @@ test('every value of MessagePack is a payload, and no part of one', () => {
     fc.double(),
     fc.uint8Array({ maxLength: 17 }).map((data) => new ExtData(1, data)),
   ]
-  fc.assert(
+  await fc.assert(
     fc.property(fc.anything({ values: leaves, maxKeys: 20, maxDepth: 2 }), fc.nat(), (value, cut) => {
       const bytes = Buffer.from(encode(value))
       expect(payloadOf(bytes.toString('base64')).equals(bytes)).toBe(true)

@@ -1,5 +1,5 @@
 /** A value that one side of a join is asked for reaches the indexes of the others, and the rows stay PostgreSQL's. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -148,6 +148,7 @@ describe.skipIf(postgresBin() === undefined)('values across equalities', { timeo
   })
 
   test('whatever is joined, the rows are those of PostgreSQL', async () => {
-    for (const asked of fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 500) })) await expectSame(asked)
+    for (const asked of await fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 500) }))
+      await expectSame(asked)
   })
 })

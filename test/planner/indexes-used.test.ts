@@ -2,7 +2,7 @@
  * Conditions as applications write them are served by indexes, with literals and with parameters; and whatever an index is asked,
  * the rows are PostgreSQL's.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -423,7 +423,7 @@ describe.skipIf(postgresBin() === undefined)('indexes', { timeout: 120_000 }, ()
       { arbitrary: fc.tuple(fc.constant('t'), single), weight: 2 },
       fc.tuple(fc.constant('parted'), joined('or', timeCondition('tz'))),
     )
-    for (const [[table, condition], hasParameters, asks] of fc.sample(
+    for (const [[table, condition], hasParameters, asks] of await fc.sample(
       fc.tuple(asked, fc.boolean(), oneOf('', '', 'select')),
       {
         seed: zone.length,

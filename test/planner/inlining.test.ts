@@ -1,5 +1,5 @@
 /** Generated functions in SQL, called from generated queries, give PostgreSQL's rows: written into the plan, or not. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -72,9 +72,9 @@ describe.skipIf(postgresBin() === undefined)('functions in SQL', { timeout: 300_
     await Promise.all(servers.map((server) => server.dispose()))
   })
 
-  test('give the rows of PostgreSQL, wherever they are called', () =>
-    fc.assert(
-      fc.asyncProperty(script, async ({ definitions, query }) => {
+  test('give the rows of PostgreSQL, wherever they are called', async () =>
+    await fc.assert(
+      fc.property(script, async ({ definitions, query }) => {
         await onBoth(`begin; ${definitions}`)
         const [theirs, ours] = (await onBoth(query)).map(({ rows }) => rows.sort())
         await onBoth('rollback')

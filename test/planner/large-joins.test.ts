@@ -1,5 +1,5 @@
 /** The ways of joining and grouping that only large tables are given, beside PostgreSQL. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -117,7 +117,7 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
       "begin; set local work_mem = '16MB'; set local enable_hashjoin = off; set local enable_mergejoin = off",
     )
     try {
-      await fc.assert(fc.asyncProperty(query, expectSame), { seed: 15, numRuns: 200 })
+      await fc.assert(fc.property(query, expectSame), { seed: 15, numRuns: 200 })
       // Pair by pair these would be 2.5 billion comparisons.
       await clients[1]!.query("set local statement_timeout = '10s'")
       await expectSame('select count(*) from crowd x join crowd y on x.g = y.g')
@@ -140,14 +140,15 @@ describe.skipIf(postgresBin() === undefined)('large joins', { timeout: 300_000 }
     const branch = text`select ${oneOf('few', 'i', 'n', 'null::int', 'b', 'h::real')} from small where id < ${oneOf('3', '9')}`
     const by = oneOf('union', 'union', 'union all', 'except all')
     const chain = text`select count(*) from (${branch} ${by} ${branch} ${by} ${branch} ${by} ${branch}) rows`
-    await fc.assert(fc.asyncProperty(chain, expectSame), { seed: 18, numRuns: 100 })
+    await fc.assert(fc.property(chain, expectSame), { seed: 18, numRuns: 100 })
     await expectSame(
       `select count(*) from (select letter from small union select 'B' union select 'c' collate "C") rows`,
     )
   })
 
   test.each(Object.entries({ chained, differing, firstGroups }))('the rows are PostgreSQL’s: %s', async (_, query) => {
-    for (const asked of fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 60) })) await expectSame(asked)
+    for (const asked of await fc.sample(query, { seed: 1, numRuns: Number(process.env.RUNS ?? 60) }))
+      await expectSame(asked)
   })
 
   test('conditions that go together do not turn an equality into a loop over all pairs', async () => {

@@ -2,7 +2,7 @@
  * Views that are planned by themselves (UNION ALL, groups), outer joins and partitioned tables are read through their indexes when a
  * join or a LIMIT wants few of their rows; and whatever is asked of them, the rows are PostgreSQL's.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import pg from 'pg'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -409,7 +409,7 @@ describe.skipIf(postgresBin() === undefined)('views', { timeout: 300_000 }, () =
   ])('whatever is asked of %s, the rows are those of PostgreSQL', async (_, queries) => {
     const numRuns = Number(process.env.RUNS ?? 80)
     await fc.assert(
-      fc.asyncProperty(queries, (query) => expectSame(query, true)),
+      fc.property(queries, (query) => expectSame(query, true)),
       { seed: Number(process.env.SEED ?? 15), numRuns, endOnFailure: true },
     )
   })

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { ARRAY_FUNCTIONS } from '../../sql/types/array/functions.ts'
 import { assignSlice, assignSubscript, slice, subscript } from '../../sql/types/array/subscript.ts'
@@ -41,8 +41,8 @@ describe('arrays', () => {
   for (const [name, element] of TYPES) {
     const type = named(name)
     const values = arrays(element)
-    it(`${name}: text, binary and storage give the value back`, () => {
-      fc.assert(
+    it(`${name}: text, binary and storage give the value back`, async () => {
+      await fc.assert(
         fc.property(values, (value) => {
           for (const way of [throughText, throughBinary, throughStorage])
             expect(type.compare!(way(type, value), value)).toBe(0)
@@ -51,8 +51,8 @@ describe('arrays', () => {
         { numRuns: 300 },
       )
     })
-    it(`${name}: keys order as values, equal values hash alike`, () => {
-      fc.assert(
+    it(`${name}: keys order as values, equal values hash alike`, async () => {
+      await fc.assert(
         fc.property(values, values, (a, b) => {
           const order = type.compare!(a, b)
           expect(signOf(keyOf(type, a), keyOf(type, b))).toBe(order)
@@ -64,10 +64,10 @@ describe('arrays', () => {
     })
   }
 
-  it('no text crashes the reader: it is a value or an error with a code', () => {
+  it('no text crashes the reader: it is a value or an error with a code', async () => {
     const pieces = fc.constantFrom('{', '}', '"', '\\', ',', ' ', '1', 'NULL', '[', ']', ':', '=', '-')
     const type = named('_int4')
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pieces, { maxLength: 14 }), (parts) => {
         try {
           const value = type.input(parts.join(''), -1, CONTEXT)
@@ -80,10 +80,10 @@ describe('arrays', () => {
     )
   })
 
-  it('no bytes crash the binary reader', () => {
+  it('no bytes crash the binary reader', async () => {
     const type = named('_int4')
     const valid = Buffer.from([0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 23, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 4, 0, 0, 0, 9])
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat(valid.length - 1), fc.nat(255)), { maxLength: 3 }),
         fc.nat(valid.length),
@@ -101,8 +101,8 @@ describe('arrays', () => {
     )
   })
 
-  it('what is assigned at a subscript is found there, and nothing else changes', () => {
-    fc.assert(
+  it('what is assigned at a subscript is found there, and nothing else changes', async () => {
+    await fc.assert(
       fc.property(arrays(fc.integer()), fc.integer({ min: -5, max: 5 }), fc.integer(), (array, index, value) => {
         if (array.dimensions.length > 1) return
         const changed = assignSubscript(array, [index], value)
@@ -112,8 +112,8 @@ describe('arrays', () => {
     )
   })
 
-  it('a slice assigned to a slice is that slice', () => {
-    fc.assert(
+  it('a slice assigned to a slice is that slice', async () => {
+    await fc.assert(
       fc.property(arrays(fc.integer()), fc.integer({ min: -4, max: 4 }), fc.nat(3), (array, lower, more) => {
         if (array.dimensions.length > 1) return
         const source = ArrayValue.of(Array.from({ length: more + 1 }, (_, i) => i))

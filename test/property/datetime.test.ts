@@ -1,5 +1,5 @@
 /** Laws of dates, times and intervals: what is written reads back, keys sort as values do, zones turn both ways. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import {
@@ -119,8 +119,8 @@ function keyOf(type: Type, value: Value): Buffer {
 }
 
 describe.each(TYPES)('%s', (_, type, values) => {
-  test('reads back what it writes', () => {
-    fc.assert(
+  test('reads back what it writes', async () => {
+    await fc.assert(
       fc.property(values, settings, (value, chosen) => {
         // German dates have the day first, and name zones by abbreviations that may be read as another zone's (IST).
         const german = { ...chosen, dateOrder: 'DMY' as const, timeZone: 'UTC' }
@@ -131,8 +131,8 @@ describe.each(TYPES)('%s', (_, type, values) => {
     )
   })
 
-  test('sends and receives', () => {
-    fc.assert(
+  test('sends and receives', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         const context = makeContext(DEFAULT_SETTINGS)
         const writer = createByteWriter()
@@ -146,8 +146,8 @@ describe.each(TYPES)('%s', (_, type, values) => {
     )
   })
 
-  test('sorts keys as values, and hashes equals alike', () => {
-    fc.assert(
+  test('sorts keys as values, and hashes equals alike', async () => {
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         const order = Math.sign(type.compare?.(a, b) ?? 0)
         expect(Math.sign(Buffer.compare(keyOf(type, a), keyOf(type, b)))).toBe(order)
@@ -158,9 +158,9 @@ describe.each(TYPES)('%s', (_, type, values) => {
   })
 })
 
-test('a Julian day is the day of its date', () => {
+test('a Julian day is the day of its date', async () => {
   const fields = newFields()
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 0, max: 2147483493 }), (julian) => {
       setFromJulian(julian, fields)
       expect(julianDay(fields.year, fields.month, fields.day)).toBe(julian)
@@ -169,7 +169,7 @@ test('a Julian day is the day of its date', () => {
   )
 })
 
-test('the fast reading agrees with the full one', () => {
+test('the fast reading agrees with the full one', async () => {
   const context = makeContext(DEFAULT_SETTINGS)
   const digits = (n: number) => fc.nat(10 ** n - 1).map((k) => String(k).padStart(n, '0'))
   const text = fc
@@ -185,7 +185,7 @@ test('the fast reading agrees with the full one', () => {
         `${y}-${mo}-${d} ${h}:${mi}:${s}.5-${h}:${mi}`,
       ),
     )
-  fc.assert(
+  await fc.assert(
     fc.property(text, (t) => {
       const fast = fastTimestamp(t)
       if (fast === undefined) return
@@ -199,8 +199,8 @@ test('the fast reading agrees with the full one', () => {
   )
 })
 
-test('a local time comes back from its instant, but in a gap or an overlap', () => {
-  fc.assert(
+test('a local time comes back from its instant, but in a gap or an overlap', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...ZONES), near, (name, value) => {
       const zone = zoneNamed(name)
       if (zone === undefined) throw new Error(`no zone ${name}`)

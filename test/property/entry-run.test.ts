@@ -1,5 +1,5 @@
 /** A run's entries come out as a stable sort of their keys has them. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { EntryRun } from '../../sql/access/entry-run.ts'
 
@@ -17,12 +17,12 @@ function expectSorted(keys: readonly string[]): void {
   expect(found).toEqual(wanted.map(([i, key]) => key + i))
 }
 
-test('keys with long common parts, and zeros at their ends', () => {
+test('keys with long common parts, and zeros at their ends', async () => {
   const parts = fc.subarray(['\0', '\0\0\0\0\0', '\x01', 'a', '\x80', '\xff', 'common'.repeat(9)], { minLength: 1 })
   const keys = parts.chain((some) =>
     fc.array(fc.string({ unit: fc.constantFrom(...some), maxLength: 6 }), { maxLength: 400, size: 'max' }),
   )
-  fc.assert(fc.property(keys, expectSorted), { numRuns: 300 })
+  await fc.assert(fc.property(keys, expectSorted), { numRuns: 300 })
 })
 
 test('more keys than one stretch has', () => {

@@ -1,5 +1,5 @@
 /** compile() must agree with evaluate(): the same value, or the same SQLSTATE, for any typed expression and row. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compileExpression, compilePredicate, compileRow } from '../../sql/executor/expression/compile.ts'
 import { constantFold, evaluate } from '../../sql/executor/expression/evaluate.ts'
@@ -285,8 +285,8 @@ const outcome = (make: () => unknown): unknown => {
 const fresh = () => execution({ parameters: [2, 'x'], outer: [1, null, null] })
 
 describe('expressions', () => {
-  it('mean the same compiled and walked', () => {
-    fc.assert(
+  it('mean the same compiled and walked', async () => {
+    await fc.assert(
       fc.property(anyTree, fc.array(anyRow, { minLength: 1, maxLength: 4 }), (e, rows) => {
         const compiled = compileExpression(e, env('often'))
         const walkedX = fresh()
@@ -299,8 +299,8 @@ describe('expressions', () => {
       { numRuns: 1500 },
     )
   })
-  it('filter alike, and make rows alike', () => {
-    fc.assert(
+  it('filter alike, and make rows alike', async () => {
+    await fc.assert(
       fc.property(trees.bool, trees.int, trees.text, anyRow, (condition, a, b, row) => {
         const holds = (mode: 'once' | 'often') =>
           outcome(() => compilePredicate(condition, env(mode)).bind(fresh())(row))
@@ -311,8 +311,8 @@ describe('expressions', () => {
       { numRuns: 500 },
     )
   })
-  it('keep their value when constants are folded, unless that takes an error away', () => {
-    fc.assert(
+  it('keep their value when constants are folded, unless that takes an error away', async () => {
+    await fc.assert(
       fc.property(anyTree, anyRow, (e, row) => {
         const before = outcome(() => evaluate(e, row, fresh(), env('once'))) as { value?: unknown }
         if (!('value' in before)) return

@@ -1,5 +1,5 @@
 /** The kernel's graph does what its plain twin does, and every search returns each slot it may return, once. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { SparseVector } from '../../sql/types/value.ts'
 import { toHalves } from '../../sql/types/vector/half.ts'
@@ -78,8 +78,8 @@ const shape = fc.record({
 })
 
 describe('the graph', () => {
-  test('measures as its twin does, and walks the same way', () => {
-    fc.assert(
+  test('measures as its twin does, and walks the same way', async () => {
+    await fc.assert(
       fc.property(shape, ({ kind: [element, metric], seed, count, dimensions, m, effort }) => {
         const spec: GraphSpec = { element, metric, dimensions, m, efConstruction: 12, seed }
         const graph = Graph.create(spec, LIMITS)
@@ -124,7 +124,7 @@ describe('the graph', () => {
 
   test('a search that goes on returns what its time and its bitmap let through, each once', async () => {
     await fc.assert(
-      fc.asyncProperty(shape, fc.boolean(), async (given, withBitmap) => {
+      fc.property(shape, fc.boolean(), async (given, withBitmap) => {
         const { kind, seed, count, dimensions, m, effort } = given
         const [element, metric] = kind
         const graph = Graph.create({ element, metric, dimensions, m, efConstruction: 8, seed }, LIMITS)

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { SqlError } from '../../sql/types/error.ts'
 import { assignJsonbSubscript } from '../../sql/types/json/change.ts'
@@ -38,8 +38,8 @@ const trees = fc.letrec<{ tree: unknown }>((tie) => ({
 const values = trees.map((tree) => read(JSON.stringify(tree)))
 
 describe('jsonb', () => {
-  it('is what JSON.parse reads', () => {
-    fc.assert(
+  it('is what JSON.parse reads', async () => {
+    await fc.assert(
       fc.property(trees, (tree) => {
         expect(plain(read(JSON.stringify(tree, null, 2)).root)).toEqual(JSON.parse(JSON.stringify(tree)))
         expect(JSON.parse(jsonb.output(read(JSON.stringify(tree)), CONTEXT))).toEqual(JSON.parse(JSON.stringify(tree)))
@@ -47,8 +47,8 @@ describe('jsonb', () => {
       { numRuns: 1000 },
     )
   })
-  it('text, binary and storage give the value back', () => {
-    fc.assert(
+  it('text, binary and storage give the value back', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         for (const way of [throughText, throughBinary, throughStorage])
           expect((way(jsonb, value) as Jsonb).root).toEqual(value.root)
@@ -56,12 +56,12 @@ describe('jsonb', () => {
       { numRuns: 500 },
     )
   })
-  it('a stored one answers from its bytes as its tree does', () => {
+  it('a stored one answers from its bytes as its tree does', async () => {
     const keys = fc.oneof(fc.constantFrom('', 'a', 'aa', 'é', '"', '\\\n', 'é'.repeat(70)), strings)
     const objects = fc
       .dictionary(keys, fc.oneof(trees, keys, fc.double(), fc.maxSafeInteger()))
       .map((each) => read(JSON.stringify(each)))
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(objects, values), { maxLength: 3 }),
         fc.array(keys, { maxLength: 16, size: 'max' }),
@@ -76,8 +76,8 @@ describe('jsonb', () => {
       { numRuns: 500 },
     )
   })
-  it('numbers of any size are kept to the digit', () => {
-    fc.assert(
+  it('numbers of any size are kept to the digit', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(-(10n ** 60n), 10n ** 60n), fc.nat(80), (digits, scale) => {
         const value = throughStorage(jsonb, read(`${digits}e-${scale}`)) as Jsonb
         expect((value.root as Numeric).digits).toBe(digits)
@@ -85,8 +85,8 @@ describe('jsonb', () => {
       }),
     )
   })
-  it('keys order as values, equal values hash alike', () => {
-    fc.assert(
+  it('keys order as values, equal values hash alike', async () => {
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         const order = Math.sign(jsonb.compare!(a, b))
         expect(signOf(keyOf(jsonb, a), keyOf(jsonb, b))).toBe(order)
@@ -96,15 +96,15 @@ describe('jsonb', () => {
       { numRuns: 2000 },
     )
   })
-  it('contains itself, and what it was merged from', () => {
-    fc.assert(
+  it('contains itself, and what it was merged from', async () => {
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         expect(containsNode(a.root, a.root)).toBe(true)
         expect(containsNode([a.root, b.root], [b.root])).toBe(true)
       }),
     )
   })
-  it('a text is json exactly when JavaScript thinks so', () => {
+  it('a text is json exactly when JavaScript thinks so', async () => {
     const pieces = fc.constantFrom(
       '{',
       '}',
@@ -135,7 +135,7 @@ describe('jsonb', () => {
         return false
       }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(pieces, { maxLength: 8 }), (parts) => {
         const text = parts.join('')
         const expected = accepts(() => JSON.parse(text))

@@ -1,5 +1,5 @@
 /** A table of keys numbers them in the order of first sight, however many columns they have. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { keyTable } from '../../sql/executor/hashing.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
@@ -21,7 +21,7 @@ test('equal keys get one number, and others the next', async () => {
   const { catalog } = (await embedded.session()) as ClientSession
   const columnLists = fc.array(fc.constantFrom(...COLUMNS), { minLength: 1, maxLength: 6 })
   const choices = fc.array(fc.array(fc.nat(3), { minLength: 6, maxLength: 6 }), { minLength: 100, maxLength: 200 })
-  fc.assert(
+  await fc.assert(
     fc.property(columnLists, choices, (columns, chosen) => {
       const table = keyTable(catalog, columns)
       const seen: string[] = []

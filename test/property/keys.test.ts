@@ -1,5 +1,5 @@
 /** The law of keys: bytes compare as values do, for every type, direction and place of NULLs, in any number of columns. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Key } from '../../storage/keys/brand.ts'
 import { OrderedDecoder } from '../../storage/keys/decode.ts'
@@ -113,10 +113,10 @@ function compareRows(columns: readonly Column[], a: readonly unknown[], b: reado
   return 0
 }
 
-test.each(Object.keys(KINDS))('%s', (name) => {
+test.each(Object.keys(KINDS))('%s', async (name) => {
   const kind = KINDS[name]!
   const columns = [{ kind, nullsFirst: false, descending: false }]
-  fc.assert(
+  await fc.assert(
     fc.property(kind.values, kind.values, (a, b) => {
       expect(sign(encode(columns, [a]), encode(columns, [b]))).toBe(compareRows(columns, [a], [b]))
     }),
@@ -124,8 +124,8 @@ test.each(Object.keys(KINDS))('%s', (name) => {
   )
 })
 
-test('rows of several columns', () => {
-  fc.assert(
+test('rows of several columns', async () => {
+  await fc.assert(
     fc.property(twoRows, ({ columns, a, b }) => {
       const [x, y] = [encode(columns, a), encode(columns, b)]
       expect(sign(x, y)).toBe(compareRows(columns, a, b))
@@ -136,8 +136,8 @@ test('rows of several columns', () => {
   )
 })
 
-test('a successor lies behind its key and before the next one', () => {
-  fc.assert(
+test('a successor lies behind its key and before the next one', async () => {
+  await fc.assert(
     fc.property(twoRows, ({ columns, a, b }) => {
       const prefix = map.indexPrefix(5, 16384, 2)
       const [x, y] = [encode(columns, a, prefix), encode(columns, b, prefix)]
@@ -151,12 +151,12 @@ test('a successor lies behind its key and before the next one', () => {
   )
 })
 
-test('ids keep their order in keys and come back', () => {
+test('ids keep their order in keys and come back', async () => {
   const id = fc.oneof(
     fc.nat(0xffff_ffff),
     fc.constantFrom(0, 239, 240, 241, 255, 256, 65535, 65536, 0xff_ffff, 0x100_0000, 0xffff_ffff),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(id, id, (a, b) => {
       expect(sign(map.varint(a), map.varint(b))).toBe(sign(a, b))
       expect(map.readVarint(map.varint(a), 0)).toEqual([a, map.varint(a).length])
@@ -166,7 +166,7 @@ test('ids keep their order in keys and come back', () => {
   )
 })
 
-test('what loses nothing comes back', () => {
+test('what loses nothing comes back', async () => {
   const back: Readonly<Record<string, (from: OrderedDecoder) => unknown>> = {
     int2: (from) => from.int16(),
     int4: (from) => from.int32(),
@@ -178,7 +178,7 @@ test('what loses nothing comes back', () => {
     typeof value === 'bigint' && Number.isSafeInteger(Number(value)) ? Number(value) : value
   const column = fc.constantFrom(...Object.keys(back)).chain((kind) => fc.tuple(fc.constant(kind), KINDS[kind]!.values))
   const prefix = map.rowKeyPrefix(5, 16384)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(column, { minLength: 1, maxLength: 4 }), (columns) => {
       const encoder = createKeyEncoder()
       encoder.start(prefix)
@@ -196,8 +196,8 @@ test('what loses nothing comes back', () => {
   )
 })
 
-test('every string of bytes prints', () => {
-  fc.assert(
+test('every string of bytes prints', async () => {
+  await fc.assert(
     fc.property(
       fc.uint8Array({ maxLength: 40 }),
       fc.constantFrom('', '\x03\x01', '\x08\x01\x01\x00'),

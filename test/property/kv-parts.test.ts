@@ -1,5 +1,5 @@
 /** The parts of mvcc against plain models: the write buffer, scans with own writes, locks. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Scanner } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
@@ -62,8 +62,8 @@ function play(steps: readonly Step[], buffer: WriteBuffer): Model {
 
 const inOrder = (model: Model) => [...model].sort(([a], [b]) => (a < b ? -1 : 1))
 
-test('a write buffer is an ordered map with undo', () => {
-  fc.assert(
+test('a write buffer is an ordered map with undo', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 600, size: 'max' }), fc.constantFrom(0, undefined), (steps, apartUnits) => {
       const buffer = new WriteBuffer(apartUnits)
       const model = play(steps, buffer)
@@ -94,13 +94,13 @@ test('a write buffer is an ordered map with undo', () => {
   )
 })
 
-test('a write buffer orders keys of any length, however much they have in common', () => {
+test('a write buffer orders keys of any length, however much they have in common', async () => {
   const tail = fc.string({ unit: fc.constantFrom('\0', 'a', '\x80', '\xff'), maxLength: 7 })
   const key = fc
     .tuple(fc.constantFrom(1, 4, 13, 250, 256, 300), tail)
     .map(([length, end]) => ('a'.repeat(length) + end) as Key)
   const many = fc.array(key, { maxLength: 900, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(many, many, (written, asked) => {
       const buffer = new WriteBuffer()
       for (const each of written) buffer.put(each, Buffer.from('\xff\0', 'latin1'))
@@ -121,7 +121,7 @@ test('a write buffer orders keys of any length, however much they have in common
 test('a scan with own writes is the merge of both, in both directions, in pages of any size', async () => {
   const stored = fc.uniqueArray(keys, { maxLength: 80 })
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       stored,
       fc.array(step, { maxLength: 120 }),
       fc.array(step, { maxLength: 20 }),
@@ -222,14 +222,14 @@ interface LockStep {
   readonly act: 'lock' | 'try' | 'end' | 'abandon' | 'savepoint' | 'rollback to'
 }
 
-test('locks never conflict, nobody waits without a reason, and nothing is left behind', () => {
+test('locks never conflict, nobody waits without a reason, and nothing is left behind', async () => {
   const lockStep: fc.Arbitrary<LockStep> = fc.record({
     who: fc.nat(5),
     target: fc.nat(2),
     mode: fc.nat(3),
     act: fc.constantFrom('lock', 'lock', 'lock', 'try', 'end', 'abandon', 'savepoint', 'rollback to'),
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(lockStep, { maxLength: 80 }), (steps) => {
       const table = new LockTable(ROW_MODES, 0)
       const owners = Array.from({ length: 6 }, (_, i) => new LockOwner(i))

@@ -4,7 +4,7 @@
  * fails exactly when the paper's dangerous structure says so, found here by looking at everybody. Then the same histories of
  * SERIALIZABLE transactions alone, judged from outside: some serial order must explain all that was read.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { rowsOf } from '../../storage/engine/page.ts'
@@ -345,7 +345,7 @@ const rowsIn = (state: State, from: Key, to: Key) =>
 
 test('transactions of every level read what the model says, and conflict when it says so', async () => {
   await fc.assert(
-    fc.asyncProperty(steps(ACTS, [0, 1, 2]), async (script) => {
+    fc.property(steps(ACTS, [0, 1, 2]), async (script) => {
       const world = new World()
       await world.open()
       for (const step of script) world.step(step)
@@ -384,7 +384,7 @@ function runAlone(before: State, deeds: readonly Deed[]): State | undefined {
 test('histories of SERIALIZABLE transactions have a serial order', async () => {
   const acts = ['get', 'get', 'scan', 'scanBack', 'many', 'write', 'write', 'write', 'remove', 'look', 'commit', 'disk']
   await fc.assert(
-    fc.asyncProperty(steps(acts, [2]), async (script) => {
+    fc.property(steps(acts, [2]), async (script) => {
       const world = new World()
       await world.open()
       for (const step of script) {

@@ -1,5 +1,5 @@
 /** A layered map does as a map does, and copies do not touch one another. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { LayeredMap } from '../../sql/catalog/store/layered-map.ts'
 
@@ -10,8 +10,8 @@ const step = fc.oneof(
   fc.record({ kind: fc.constant('copy' as const) }),
 )
 
-test('a layered map holds what a map holds', () => {
-  fc.assert(
+test('a layered map holds what a map holds', async () => {
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       let layered = new LayeredMap<number, { n: number }>()
       let plain = new Map<number, { n: number }>()

@@ -1,5 +1,5 @@
 /** Laws of the number types: exact arithmetic against BigInt rationals, canonical integers, round trips, key order. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createByteWriter, readInt64 } from '../../sql/types/bytes.ts'
 import { SqlError } from '../../sql/types/error.ts'
@@ -42,8 +42,8 @@ describe('int8', () => {
     ['|', int.int8or, (a, b) => a | b],
     ['#', int.int8xor, (a, b) => a ^ b],
   ]
-  test.each(operations)('%s agrees with bigints and stays canonical', (_name, run, exact) => {
-    fc.assert(
+  test.each(operations)('%s agrees with bigints and stays canonical', async (_name, run, exact) => {
+    await fc.assert(
       fc.property(anyInt64, anyInt64, (a, b) => {
         const got = outcome(() => run(canonical(a), canonical(b)))
         if (b === 0n && (exact === operations[3]![2] || exact === operations[4]![2])) {
@@ -57,8 +57,8 @@ describe('int8', () => {
       { numRuns: 2000 },
     )
   })
-  test('big-endian bytes and back', () => {
-    fc.assert(
+  test('big-endian bytes and back', async () => {
+    await fc.assert(
       fc.property(anyInt64, (a) => {
         const to = createByteWriter(8)
         to.int64(canonical(a))
@@ -82,8 +82,8 @@ const fraction = (a: Numeric): [bigint, bigint] => [a.digits, 10n ** BigInt(a.sc
 const abs = (a: bigint): bigint => (a < 0n ? -a : a)
 
 describe('numeric', () => {
-  test('sum, difference and product are exact', () => {
-    fc.assert(
+  test('sum, difference and product are exact', async () => {
+    await fc.assert(
       fc.property(anyNumeric, anyNumeric, (a, b) => {
         const [p, q] = fraction(a)
         const [r, s] = fraction(b)
@@ -95,8 +95,8 @@ describe('numeric', () => {
       }),
     )
   })
-  test('a quotient is off by at most half a unit of its last place', () => {
-    fc.assert(
+  test('a quotient is off by at most half a unit of its last place', async () => {
+    await fc.assert(
       fc.property(anyNumeric, anyNumeric, (a, b) => {
         fc.pre(b.digits !== 0n)
         const quotient = n.divide(a, b)
@@ -110,8 +110,8 @@ describe('numeric', () => {
       }),
     )
   })
-  test('a square root is the nearest of its scale', () => {
-    fc.assert(
+  test('a square root is the nearest of its scale', async () => {
+    await fc.assert(
       fc.property(anyNumeric, (a) => {
         fc.pre(a.digits >= 0n)
         const root = math.sqrt(a)
@@ -124,8 +124,8 @@ describe('numeric', () => {
       }),
     )
   })
-  test('exp and ln undo each other', () => {
-    fc.assert(
+  test('exp and ln undo each other', async () => {
+    await fc.assert(
       fc.property(fc.bigInt({ min: 1n, max: 10n ** 12n }), fc.integer({ min: 0, max: 10 }), (digits, scale) => {
         const a = new Numeric(digits, scale)
         const back = math.expAt(math.lnAt(a, 60), 40)
@@ -135,8 +135,8 @@ describe('numeric', () => {
       { numRuns: 50 },
     )
   })
-  test('text, wire and row forms come back the same, with their scale', () => {
-    fc.assert(
+  test('text, wire and row forms come back the same, with their scale', async () => {
+    await fc.assert(
       fc.property(anyNumericOrSpecial, (a) => {
         const text = NUMERIC_TYPE.output(a, context)
         expect(NUMERIC_TYPE.input(text, -1, context)).toEqual(a)
@@ -147,8 +147,8 @@ describe('numeric', () => {
       }),
     )
   })
-  test('equal numbers have one hash key, keys sort as numbers do', () => {
-    fc.assert(
+  test('equal numbers have one hash key, keys sort as numbers do', async () => {
+    await fc.assert(
       fc.property(anyNumericOrSpecial, anyNumericOrSpecial, fc.integer({ min: 0, max: 8 }), (a, b, extra) => {
         expectKeyOrder(NUMERIC_TYPE, a, b)
         expect(n.hashKey(a) === n.hashKey(b)).toBe(n.compare(a, b) === 0)
@@ -165,8 +165,8 @@ describe('numeric', () => {
 const float4 = fc.float({ noNaN: false })
 
 describe('floats', () => {
-  test('float8 text reads back, and no shorter one does', () => {
-    fc.assert(
+  test('float8 text reads back, and no shorter one does', async () => {
+    await fc.assert(
       fc.property(fc.double(), (a) => {
         const text = float8ToText(a, 1)
         expect(parseFloat8(text)).toBe(a)
@@ -174,8 +174,8 @@ describe('floats', () => {
       { numRuns: 3000 },
     )
   })
-  test('float4 text reads back, and no shorter one does', () => {
-    fc.assert(
+  test('float4 text reads back, and no shorter one does', async () => {
+    await fc.assert(
       fc.property(float4, (a) => {
         const text = float4ToText(a, 1)
         expect(parseFloat4(text)).toBe(a)
@@ -194,10 +194,10 @@ describe('floats', () => {
       { numRuns: 3000 },
     )
   })
-  test('keys sort as floats do, NaN last', () => {
+  test('keys sort as floats do, NaN last', async () => {
     const special = fc.constantFrom(NaN, Infinity, -Infinity, 0, -0, 5e-324)
     const any = fc.oneof(fc.double(), special)
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         expectKeyOrder(FLOAT_TYPES[1]!, a, b)
         expect(compareFloat(a, b)).toBe(-compareFloat(b, a) + 0)
@@ -207,15 +207,15 @@ describe('floats', () => {
   })
 })
 
-test('integer keys sort as integers do', () => {
+test('integer keys sort as integers do', async () => {
   const [int2, int4, int8] = INTEGER_TYPES
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: -32768, max: 32767 }), fc.integer({ min: -32768, max: 32767 }), (a, b) =>
       expectKeyOrder(int2!, a, b),
     ),
   )
-  fc.assert(fc.property(fc.integer(), fc.integer(), (a, b) => expectKeyOrder(int4!, a, b)))
-  fc.assert(fc.property(anyInt64, anyInt64, (a, b) => expectKeyOrder(int8!, canonical(a), canonical(b))))
+  await fc.assert(fc.property(fc.integer(), fc.integer(), (a, b) => expectKeyOrder(int4!, a, b)))
+  await fc.assert(fc.property(anyInt64, anyInt64, (a, b) => expectKeyOrder(int8!, canonical(a), canonical(b))))
 })
 
 describe('numerics in doubles agree with bigints', () => {
@@ -226,8 +226,8 @@ describe('numerics in doubles agree with bigints', () => {
   const digits = fc.oneof(within(4), within(20), within(33), within(53), within(66), nearBorder)
   const number = fc.tuple(digits, fc.nat(44)).map(([units, scale]) => new Numeric(units, scale))
 
-  test('quotients', () => {
-    fc.assert(
+  test('quotients', async () => {
+    await fc.assert(
       fc.property(digits, digits, fc.nat(26), (a, b, scale) => {
         fc.pre(b !== 0n)
         const exact = n.divideRounded(a * 10n ** BigInt(scale), b)
@@ -236,16 +236,16 @@ describe('numerics in doubles agree with bigints', () => {
       { numRuns: 5000 },
     )
   })
-  test('rounding', () => {
-    fc.assert(
+  test('rounding', async () => {
+    await fc.assert(
       fc.property(number, fc.nat(44), (a, to) => {
         expect(n.round(a, to)).toEqual(new Numeric(n.rescale(a.digits, a.scale, to), to))
       }),
       { numRuns: 5000 },
     )
   })
-  test('texts', () => {
-    fc.assert(
+  test('texts', async () => {
+    await fc.assert(
       fc.property(number, (a) => {
         expect(n.toText(a)).toMatch(/^-?(0|[1-9]\d*)(\.\d+)?$/)
         expect(n.parseDecimal(n.toText(a))).toEqual(a)
@@ -254,8 +254,8 @@ describe('numerics in doubles agree with bigints', () => {
       { numRuns: 5000 },
     )
   })
-  test('without trailing zeros', () => {
-    fc.assert(
+  test('without trailing zeros', async () => {
+    await fc.assert(
       fc.property(number, fc.nat(30), (a, zeros) => {
         const padded = n.round(a, a.scale + zeros + 1)
         expect(n.trimScale(padded)).toEqual(n.parseDecimal(n.toText(padded).replace(/0+$/, '')))

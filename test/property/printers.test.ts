@@ -1,5 +1,5 @@
 /** Printers write what their types' `output` gives, which other tests hold to PostgreSQL's. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import { printerOf } from '../../sql/types/printers.ts'
@@ -31,9 +31,9 @@ const settings = fc.record({
   extraFloatDigits: fc.constantFrom(1, -8),
 })
 
-test.each(Object.keys(VALUES))('%s', (name) => {
+test.each(Object.keys(VALUES))('%s', async (name) => {
   const type = builtinTypesByName.get(name)!
-  fc.assert(
+  await fc.assert(
     fc.property(VALUES[name]!, settings, fc.nat(64), (value, changed, before) => {
       const context = makeContext({ ...DEFAULT_SETTINGS, ...changed })
       const to = createByteWriter(64)

@@ -1,5 +1,5 @@
 /** Ranges and multiranges of integers against sets of integers, and the laws every type keeps. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import {
   difference,
@@ -61,8 +61,8 @@ const refused = (run: () => RangeValue): RangeValue | undefined => {
 const isOneSpan = (set: readonly number[]): boolean => set.length === 0 || set.at(-1)! - set[0]! === set.length - 1
 
 describe('ranges', () => {
-  it('are sets', () => {
-    fc.assert(
+  it('are sets', async () => {
+    await fc.assert(
       fc.property(ranges, ranges, (a, b) => {
         const [x, y] = [setOf(a), setOf(b)]
         const both = sorted([...x].filter((n) => y.has(n)))
@@ -85,8 +85,8 @@ describe('ranges', () => {
       { numRuns: 2000 },
     )
   })
-  it('multiranges are sets', () => {
-    fc.assert(
+  it('multiranges are sets', async () => {
+    await fc.assert(
       fc.property(multiranges, multiranges, ranges, (a, b, range) => {
         const [x, y, z] = [setOfMany(a.ranges), setOfMany(b.ranges), [...setOf(range)]]
         expect(setOfMany(intersectMultiranges(subtype, a, b).ranges)).toEqual(x.filter((n) => y.includes(n)))
@@ -105,7 +105,7 @@ describe('ranges', () => {
       { numRuns: 2000 },
     )
   })
-  it('come back from text, binary and rows; keys order as values, equal values hash alike', () => {
+  it('come back from text, binary and rows; keys order as values, equal values hash alike', async () => {
     const decimals = rangesOf('numrange', (n) => new Numeric(BigInt(n) * 5n, 1))
     const cases = [
       ['int4range', ranges],
@@ -120,7 +120,7 @@ describe('ranges', () => {
     ] as readonly (readonly [string, fc.Arbitrary<Value>])[]
     for (const [name, values] of cases) {
       const type = named(name)
-      fc.assert(
+      await fc.assert(
         fc.property(values, values, (a, b) => {
           for (const way of [throughText, throughBinary, throughStorage]) expect(way(type, a)).toEqual(a)
           const order = Math.sign(type.compare!(a, b))

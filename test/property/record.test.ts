@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { compositeColumns, recordOf } from '../../sql/types/record/composite.ts'
 import { RecordValue, type Value } from '../../sql/types/value.ts'
@@ -19,16 +19,16 @@ const values = fc
   .map((fields) => recordOf(columns, fields as Value[]))
 
 describe('records', () => {
-  it('text, binary and storage give the value back', () => {
-    fc.assert(
+  it('text, binary and storage give the value back', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         for (const way of [throughText, throughBinary, throughStorage]) expect(way(pt, value)).toEqual(value)
         expect(throughStorage(named('record'), value)).toEqual(value)
       }),
     )
   })
-  it('keys order as values, equal values hash alike', () => {
-    fc.assert(
+  it('keys order as values, equal values hash alike', async () => {
+    await fc.assert(
       fc.property(values, values, (a, b) => {
         for (const type of [pt, named('record')]) {
           const order = type.compare!(a, b)

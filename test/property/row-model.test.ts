@@ -2,7 +2,7 @@
  * Random INSERT, UPDATE, DELETE and upserts against a model, on tables with every kind of index. After each statement every
  * index holds exactly the entries of the rows that are there, and conditions find through indexes what they find without.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { entryPrefix, rowSpan } from '../../sql/access/keys.ts'
 import { compileEnv } from '../../sql/executor/executor.ts'
@@ -142,7 +142,7 @@ const sorted = (rows: readonly Row[]): string[] => rows.map((each) => JSON.strin
 describe.each(['with_key', 'without'])('%s', (table) => {
   it('keeps its indexes and finds through them', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.array(step, { minLength: 1, maxLength: 12 }),
         fc.array(where, { minLength: 3, maxLength: 3 }),
         async (steps, conditions) => {

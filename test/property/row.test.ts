@@ -1,5 +1,5 @@
 /** Stored rows give back what went in, for every storage, whatever columns were added or dropped since; row keys order as values do. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { keyColumn, keyWriter, numberedKey, pointWriter } from '../../sql/access/keys.ts'
 import { droppedColumn, rowLayout, rowReader, rowWriter, TABLE_OID, wholeRowReader } from '../../sql/access/row.ts'
@@ -100,8 +100,8 @@ function stored(columns: readonly ColumnRow[], row: Row): Buffer {
 const read = (columns: readonly ColumnRow[], bytes: Buffer) => wholeRowReader(rowLayout(columns, catalog))(bytes, 2)
 
 describe('stored rows', () => {
-  it('come back', () => {
-    fc.assert(
+  it('come back', async () => {
+    await fc.assert(
       fc.property(table, ({ columns, row }) => {
         const bytes = stored(columns, row)
         expect(read(columns, bytes)).toEqual(row)
@@ -115,11 +115,11 @@ describe('stored rows', () => {
     )
   })
 
-  it('keep their places when columns are dropped and added', () => {
+  it('keep their places when columns are dropped and added', async () => {
     const added = fc
       .tuple(fc.integer({ min: 0, max: TYPES.length - 1 }), fc.boolean())
       .chain(([at, filled]) => fc.tuple(fc.constant(TYPES[at]![0]), filled ? TYPES[at]![1] : fc.constant(null)))
-    fc.assert(
+    await fc.assert(
       fc.property(
         table,
         fc.array(fc.nat(19), { maxLength: 5 }),
@@ -152,7 +152,7 @@ describe('row keys', () => {
     nullsFirst,
   })
 
-  it('order as columns do, directions and NULLs included', () => {
+  it('order as columns do, directions and NULLs included', async () => {
     const columns = fc.array(fc.tuple(fc.integer({ min: 0, max: TYPES.length - 1 }), fc.boolean(), fc.boolean()), {
       minLength: 1,
       maxLength: 3,
@@ -164,7 +164,7 @@ describe('row keys', () => {
         .tuple(fc.constant(shape), value, value, fc.nat(3))
         .map(([s, a, b, shared]) => [s, a, b.map((v, i) => (i < shared - 1 ? a[i]! : v))] as const)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(pair, ([shape, a, b]) => {
         const space = shape.map(([at, descending, nullsFirst]) =>
           keyColumn(key(TYPES[at]![0], descending, nullsFirst), catalog),

@@ -1,5 +1,5 @@
 /** A text that an index proposes is only skimmed. That must find no word which parsing all of it would not. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 
@@ -14,7 +14,7 @@ const ROWS = 3000
 
 test('rows that a pack proposes in vain are left out, and no others', async () => {
   const server = await openEmbedded()
-  const rows = fc.sample(fc.tuple(text, fc.option(text)), { numRuns: ROWS, seed: 1 })
+  const rows = await fc.sample(fc.tuple(text, fc.option(text)), { numRuns: ROWS, seed: 1 })
   const filled = await server.ask(`CREATE TABLE t (id int PRIMARY KEY, title text, body text);
     INSERT INTO t SELECT generate_series(1, ${ROWS}), 'cat dog happy cat.com /cat', '';
     CREATE INDEX ON t USING gin ((${DOCUMENT}));

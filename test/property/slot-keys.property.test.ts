@@ -1,16 +1,16 @@
 /** SlotKeys behaves as a list of keys and a Map from key to newest slot. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { GROUP_SLOTS, SlotKeys } from '../../sql/vector/live/slot-keys.ts'
 import { RowList } from '../../sql/vector/row-list.ts'
 import type { Key } from '../../storage/keys/brand.ts'
 
-test('as a list and a Map', () => {
+test('as a list and a Map', async () => {
   const key = fc.oneof(
     fc.integer({ min: 0, max: 40 }).map((n) => `\x80\0\0${String.fromCharCode(n)}`),
     fc.array(fc.integer({ min: 0, max: 255 }), { maxLength: 6 }).map((codes) => String.fromCharCode(...codes)),
   )
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(fc.boolean(), key), { maxLength: 600 }), (steps) => {
       const keys = new SlotKeys()
       const list: string[] = []

@@ -1,5 +1,5 @@
 /** A sort of packed rows gives what a stable sort by comparisons gives: in memory, by files, and when a late value does not fit. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rowOrder } from '../../sql/executor/sort/order.ts'
 import { Numeric, type Row, type Value } from '../../sql/types/value.ts'
@@ -30,8 +30,8 @@ const key = fc.oneof(
 )
 const carried = fc.oneof(key, kind(OID.text, fc.string(), fc.constant('x'.repeat(5000))))
 
-test('keys of any kind, direction and place of NULL', () => {
-  fc.assert(
+test('keys of any kind, direction and place of NULL', async () => {
+  await fc.assert(
     fc.property(
       fc.array(key, { minLength: 1, maxLength: 3 }),
       fc.array(carried, { maxLength: 2 }),

@@ -1,5 +1,5 @@
 /** The radix sort over packed keys gives what a stable sort by comparisons gives. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Catalog } from '../../sql/catalog/catalog.ts'
 import { rowOrder } from '../../sql/executor/sort/order.ts'
@@ -25,8 +25,8 @@ const key = fc.record({
   nullsFirst: fc.boolean(),
 })
 
-test('keys of any range, direction and place of NULL', () => {
-  fc.assert(
+test('keys of any range, direction and place of NULL', async () => {
+  await fc.assert(
     fc.property(fc.array(key, { minLength: 1, maxLength: 4 }), (keys) => {
       const rows = Array.from({ length: ROWS }, (_, i) => [
         ...keys.map(({ pool }, k) => pool[((i * 7919) >> (2 * k)) % pool.length]!),

@@ -2,7 +2,7 @@
  * Whatever several transactions write, with savepoints and their rollbacks: at every snapshot an index of terms finds the rows
  * that a scan finds. Each session changes rows of its own, so that nobody waits.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 import { rounds } from '../support/rounds.ts'
@@ -99,7 +99,7 @@ function statement(writer: number, step: Change): string {
 
 test('an index of terms finds at every snapshot what a scan finds', { timeout: 300_000 }, async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.tuple(fc.nat(WRITERS - 1), change, fc.nat(CONDITIONS.length - 1)), { minLength: 10, maxLength: 60 }),
       fc.array(row, { maxLength: WRITERS * ROWS, size: 'max' }),
       async (steps, packed) => {

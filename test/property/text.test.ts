@@ -1,5 +1,5 @@
 /** Laws of strings and small types: code point order, LIKE against its definition, round trips, key order. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import { BIT_TYPES } from '../../sql/types/misc/bits.ts'
@@ -22,16 +22,16 @@ const unit = fc.oneof(
 const text = fc.array(unit, { maxLength: 8 }).map((units) => units.join(''))
 
 describe('text', () => {
-  test('order is that of UTF-8 bytes', () => {
-    fc.assert(
+  test('order is that of UTF-8 bytes', async () => {
+    await fc.assert(
       fc.property(text, text, (a, b) => {
         expect(Math.sign(compareText(a, b))).toBe(Buffer.compare(utf8(a), utf8(b)))
       }),
       { numRuns: 3000 },
     )
   })
-  test('length and slices count code points', () => {
-    fc.assert(
+  test('length and slices count code points', async () => {
+    await fc.assert(
       fc.property(text, fc.nat(9), fc.nat(9), fc.nat(80), (head, from, count, more) => {
         const s = head + '😀'.repeat(more)
         expect(sliceChars(s, from, Infinity)).toBe([...s].slice(from).join(''))
@@ -51,21 +51,21 @@ function isLike(s: readonly string[], p: readonly string[]): boolean {
 
 describe('patterns', () => {
   const letters = fc.array(fc.constantFrom('a', 'b', '😀'), { maxLength: 9 })
-  test('LIKE is what its definition says', () => {
+  test('LIKE is what its definition says', async () => {
     const pattern = fc.array(fc.constantFrom('a', 'b', '😀', '%', '_'), { maxLength: 7 })
-    fc.assert(
+    await fc.assert(
       fc.property(letters, pattern, (s, p) => {
         expect(like(s.join(''), p.join(''))).toBe(isLike(s, p))
       }),
       { numRuns: 5000 },
     )
   })
-  test('a regular expression finds the longest leftmost match', () => {
+  test('a regular expression finds the longest leftmost match', async () => {
     const atom = fc.constantFrom('a', 'b', '.', '[ab]', '(a|ab)', '(?:b|ba)')
     const piece = fc.tuple(atom, fc.constantFrom('', '*', '+', '?')).map(([a, q]) => a + q)
     const pattern = fc.array(piece, { minLength: 1, maxLength: 4 }).map((pieces) => pieces.join(''))
     const subject = fc.array(fc.constantFrom('a', 'b', 'c'), { maxLength: 8 }).map((units) => units.join(''))
-    fc.assert(
+    await fc.assert(
       fc.property(subject, pattern, (s, p) => {
         const found = regex(p).find(s, 0)
         const whole = new RegExp(`^(?:${p})$`)
@@ -107,9 +107,9 @@ const ARBITRARIES: readonly (readonly [string, fc.Arbitrary<Value>])[] = [
 ]
 
 describe.each(ARBITRARIES)('%s', (name, arbitrary) => {
-  test('comes back from text, wire and rows; keys and hash keys agree with its order', () => {
+  test('comes back from text, wire and rows; keys and hash keys agree with its order', async () => {
     const type = typeNamed(name)
-    fc.assert(
+    await fc.assert(
       fc.property(arbitrary, arbitrary, (a, b) => {
         expect(type.input(type.output(a, context), -1, context)).toEqual(a)
         const to = createByteWriter()

@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import { matches } from '../../sql/types/tsearch/match.ts'
@@ -45,8 +45,8 @@ const { node } = fc.letrec<{ node: TsQueryNode }>((tie) => ({
 const queries = node.map((root) => new TsQuery(root))
 
 describe('tsvector and tsquery', () => {
-  it('text, binary and storage give vectors back', () => {
-    fc.assert(
+  it('text, binary and storage give vectors back', async () => {
+    await fc.assert(
       fc.property(vectors, (value) => {
         for (const way of [throughText, throughBinary, throughStorage]) {
           const { lexemes, positions } = way(tsvector, value) as typeof value
@@ -56,8 +56,8 @@ describe('tsvector and tsquery', () => {
       { numRuns: 1000 },
     )
   })
-  it('text, binary and storage give queries back', () => {
-    fc.assert(
+  it('text, binary and storage give queries back', async () => {
+    await fc.assert(
       fc.property(queries, (value) => {
         const printed = tsquery.output(value, CONTEXT)
         for (const way of [throughBinary, throughStorage]) expect(way(tsquery, value)).toEqual(value)
@@ -66,17 +66,17 @@ describe('tsvector and tsquery', () => {
       { numRuns: 1000 },
     )
   })
-  it('keys order as values, equal values hash alike', () => {
+  it('keys order as values, equal values hash alike', async () => {
     const check = <T extends typeof tsvector>(type: T, a: never, b: never) => {
       const order = Math.sign(type.compare!(a, b))
       expect(Math.sign(signOf(keyOf(type, a), keyOf(type, b)))).toBe(order)
       expect(type.hashKey!(a) === type.hashKey!(b)).toBe(order === 0)
     }
-    fc.assert(
+    await fc.assert(
       fc.property(vectors, vectors, (a, b) => check(tsvector, a as never, b as never)),
       { numRuns: 1500 },
     )
-    fc.assert(
+    await fc.assert(
       fc.property(queries, queries, (a, b) => check(tsquery, a as never, b as never)),
       { numRuns: 1500 },
     )
@@ -93,8 +93,8 @@ describe('the parser', () => {
     fc.string({ unit: 'binary' }),
   )
   const COMPOUND: readonly number[] = [TOKEN.url, TOKEN.asciihword, TOKEN.hword, TOKEN.numhword]
-  it('loses and invents nothing: tokens without their compounds are the text', () => {
-    fc.assert(
+  it('loses and invents nothing: tokens without their compounds are the text', async () => {
+    await fc.assert(
       fc.property(texts, (text) => {
         const parser = new TokenParser(text)
         let seen = ''
@@ -130,13 +130,13 @@ describe('matching', () => {
     if (node.kind === 'not') return { kind: 'not', operand: plain(node.operand) }
     return { kind: node.kind === 'phrase' ? 'and' : node.kind, left: plain(node.left), right: plain(node.right) }
   }
-  it('answers on stored bytes as on the value, or not at all', () => {
+  it('answers on stored bytes as on the value, or not at all', async () => {
     const unweighted = (node: TsQueryNode): TsQueryNode => {
       if (node.kind === 'lexeme') return { ...node, weights: 0 }
       if (node.kind === 'not') return { kind: 'not', operand: unweighted(node.operand) }
       return { kind: node.kind === 'or' ? 'or' : 'and', left: unweighted(node.left), right: unweighted(node.right) }
     }
-    fc.assert(
+    await fc.assert(
       fc.property(vectors, queries, (v, q) => {
         const to = createByteWriter()
         to.int16(0x6162)
@@ -151,8 +151,8 @@ describe('matching', () => {
       { numRuns: 2000 },
     )
   })
-  it('means what logic says', () => {
-    fc.assert(
+  it('means what logic says', async () => {
+    await fc.assert(
       fc.property(vectors, queries, (v, q) => {
         const root = plain(q.root!)
         expect(matches(v, new TsQuery(root))).toBe(sense(root, new Set(v.lexemes)))
@@ -160,9 +160,9 @@ describe('matching', () => {
       { numRuns: 2000 },
     )
   })
-  it('a phrase of two words is found where the words are', () => {
+  it('a phrase of two words is found where the words are', async () => {
     const word = (text: string): TsQueryNode => ({ kind: 'lexeme', text, weights: 0, prefix: false })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('a', 'b', 'c'), { minLength: 1, maxLength: 12 }),
         fc.integer({ min: 0, max: 4 }),

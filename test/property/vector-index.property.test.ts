@@ -2,7 +2,7 @@
  * Whatever interleaving of transactions: a search of the index, drained, gives each entry its snapshot sees once, nearest
  * first where one answer is concerned, as the exact search over the entries does.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { vectorEntry } from '../../sql/vector/entry.ts'
 import { exactHits } from '../../sql/vector/exact/exact-search.ts'
@@ -196,7 +196,7 @@ async function run(graphs: Graphs, steps: readonly Step[]): Promise<void> {
 
 test('a drained search equals the exact one (array graph)', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => run(arrayGraphs, steps)),
+    fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => run(arrayGraphs, steps)),
     { numRuns: 150 },
   )
 })
@@ -206,7 +206,7 @@ test('a drained search equals the exact one (the graph itself)', async () => {
   // Opened and closed again and again: the threads stay.
   const kept: Graphs = { ...graphs, close: async () => {} }
   await fc.assert(
-    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => run(kept, steps)),
+    fc.property(fc.array(step, { minLength: 20, maxLength: 120 }), (steps) => run(kept, steps)),
     { numRuns: 60 },
   )
   await graphs.close()

@@ -1,5 +1,5 @@
 /** halfvec, sparsevec and packed bytes: written is read back, keys order as values, and each type says what plain vectors say. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { type FunctionBody, functionBodies } from '../../sql/types/function.ts'
 import { OID } from '../../sql/types/oids.ts'
@@ -38,8 +38,8 @@ describe('numbers of a vector read the quick way', () => {
     fc.float({ noNaN: true, noDefaultInfinity: true }).map(String),
     fc.double({ noNaN: true, noDefaultInfinity: true }).map(String),
   )
-  it('are those of the long way, or left to it', () => {
-    fc.assert(
+  it('are those of the long way, or left to it', async () => {
+    await fc.assert(
       fc.property(fc.array(spelled, { minLength: 1, maxLength: 6 }), (words) => {
         const quick = plainFloats(`[${words.join(',')}]`, 16_000)
         if (quick === undefined) return
@@ -122,7 +122,7 @@ describe('half precision', () => {
     }
     expect(Number.isNaN(HALF_VALUES[toHalf(NaN)]!)).toBe(true)
   })
-  it('a float4 becomes the nearest half, of two the even one', () => {
+  it('a float4 becomes the nearest half, of two the even one', async () => {
     const steps = fc.oneof(
       anyFloat,
       fc.float({ min: -70_000, max: 70_000, noNaN: true }),
@@ -130,7 +130,7 @@ describe('half precision', () => {
       // exactly between two halves
       fc.integer({ min: 0, max: 0x7bfe }).map((half) => (HALF_VALUES[half]! + HALF_VALUES[half + 1]!) / 2),
     )
-    fc.assert(
+    await fc.assert(
       fc.property(steps, (n) => {
         const half = toHalf(n)
         const size = Math.abs(n)
@@ -153,16 +153,16 @@ describe('half precision', () => {
 })
 
 describe('halfvec', () => {
-  it('text, binary and storage give the value back to the bit', () => {
-    fc.assert(
+  it('text, binary and storage give the value back to the bit', async () => {
+    await fc.assert(
       fc.property(halves, (value) => {
         for (const way of [throughText, throughBinary, throughStorage]) expect(way(halfvec, value)).toEqual(value)
       }),
       { numRuns: 500 },
     )
   })
-  it('is ordered as the vector it is, keys too; equal values hash alike', () => {
-    fc.assert(
+  it('is ordered as the vector it is, keys too; equal values hash alike', async () => {
+    await fc.assert(
       fc.property(fc.oneof(fewHalves, halves), fc.oneof(fewHalves, halves), (a, b) => {
         const order = compareHalfvecs(a, b)
         expect(order).toBe(compareVectors(fromHalves(a), fromHalves(b)))
@@ -173,8 +173,8 @@ describe('halfvec', () => {
       { numRuns: 2000 },
     )
   })
-  it('casts to vector and back, and to sparsevec and back', () => {
-    fc.assert(
+  it('casts to vector and back, and to sparsevec and back', async () => {
+    await fc.assert(
       fc.property(halves, (value) => {
         expect(call('vector_to_halfvec', call('halfvec_to_vector', value, -1), -1)).toEqual(value)
         const zeros = value.map((half) => (half === 0x8000 ? 0 : half)) // -0 is not kept by sparsevec
@@ -184,8 +184,8 @@ describe('halfvec', () => {
       { numRuns: 500 },
     )
   })
-  it('distances are those of the vectors, also when an argument comes again', () => {
-    fc.assert(
+  it('distances are those of the vectors, also when an argument comes again', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.tuple(finiteHalf, finiteHalf), { minLength: 1, maxLength: 40 }), (pairs) => {
         const a = Uint16Array.from(pairs, ([x]) => x)
         const b = Uint16Array.from(pairs, ([, y]) => y)
@@ -204,16 +204,16 @@ describe('halfvec', () => {
 })
 
 describe('sparsevec', () => {
-  it('text, binary and storage give the value back to the bit', () => {
-    fc.assert(
+  it('text, binary and storage give the value back to the bit', async () => {
+    await fc.assert(
       fc.property(sparses, (value) => {
         for (const way of [throughText, throughBinary, throughStorage]) expect(way(sparsevec, value)).toEqual(value)
       }),
       { numRuns: 500 },
     )
   })
-  it('text in any order of indices', () => {
-    fc.assert(
+  it('text in any order of indices', async () => {
+    await fc.assert(
       fc.property(sparses, fc.nat(), (value, seed) => {
         const order = Array.from(value.indices, (_, i) => i).sort(
           (i, j) => (((i + 1) * seed) % 7) - (((j + 1) * seed) % 7),
@@ -224,10 +224,10 @@ describe('sparsevec', () => {
       { numRuns: 300 },
     )
   })
-  it('is ordered as the vector it is, keys too; equal values hash alike', () => {
+  it('is ordered as the vector it is, keys too; equal values hash alike', async () => {
     const dense = sparse(30, anyFloat)
     const any = fc.oneof(fewSparses, fewSparses, dense, sparses)
-    fc.assert(
+    await fc.assert(
       fc.property(any, any, (a, b) => {
         const order = compareSparsevecs(a, b)
         if (a.dimensions <= 30 && b.dimensions <= 30) expect(order).toBe(compareVectors(toDense(a), toDense(b)))
@@ -238,8 +238,8 @@ describe('sparsevec', () => {
       { numRuns: 4000 },
     )
   })
-  it('casts to vector and back', () => {
-    fc.assert(
+  it('casts to vector and back', async () => {
+    await fc.assert(
       fc.property(sparse(50, anyFloat), (value) => {
         const vector = call('sparsevec_to_vector', value, -1)
         expect(vector).toEqual(toDense(value))
@@ -248,12 +248,12 @@ describe('sparsevec', () => {
       { numRuns: 300 },
     )
   })
-  it('distances are those of the vectors', () => {
+  it('distances are those of the vectors', async () => {
     // Whole numbers: no rounding, in whatever order they are added.
     const whole = (dimensions: number) =>
       fc.array(fc.integer({ min: -9, max: 9 }), { minLength: dimensions, maxLength: dimensions })
     const two = fc.integer({ min: 1, max: 30 }).chain((dimensions) => fc.tuple(whole(dimensions), whole(dimensions)))
-    fc.assert(
+    await fc.assert(
       fc.property(two, fc.nat(2), ([x, y], thin) => {
         const [a, b] = [x, y].map((list) => Float32Array.from(list, (n, i) => (i % (thin + 1) === 0 ? n : 0))) as [
           Float32Array,
@@ -285,8 +285,8 @@ describe('packed bytes', () => {
     ['f16', halves],
     ['bit', bits],
     ['sparse', sparses],
-  ])('%s: give the value back from any offset, and keep no reference', (element, values) => {
-    fc.assert(
+  ])('%s: give the value back from any offset, and keep no reference', async (element, values) => {
+    await fc.assert(
       fc.property(values, (value) => {
         const packed = packVector(value, element)
         const dimensions = dimensionsOf(value)
@@ -323,8 +323,8 @@ describe('packed bytes', () => {
     ])
       expect(isZeroVector(value)).toBe(false)
   })
-  it('bits: distances as counted one by one', () => {
-    fc.assert(
+  it('bits: distances as counted one by one', async () => {
+    await fc.assert(
       fc.property(bits, bits, (x, y) => {
         const length = Math.min(x.length, y.length)
         const cut = ({ bytes }: BitString) => Array.from({ length }, (_, i) => (bytes[i >> 3]! >> (7 - (i & 7))) & 1)

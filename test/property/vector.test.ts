@@ -1,4 +1,4 @@
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { functionBodies } from '../../sql/types/function.ts'
 import * as rows from '../../sql/types/vector/catalog-rows.ts'
@@ -17,16 +17,16 @@ const few = fc
   .map((list) => Float32Array.from(list))
 
 describe('vectors', () => {
-  it('text, binary and storage give the value back to the bit', () => {
-    fc.assert(
+  it('text, binary and storage give the value back to the bit', async () => {
+    await fc.assert(
       fc.property(values, (value) => {
         for (const way of [throughText, throughBinary, throughStorage]) expect(way(vector, value)).toEqual(value)
       }),
       { numRuns: 1000 },
     )
   })
-  it('prints what the array of float4 prints', () => {
-    fc.assert(
+  it('prints what the array of float4 prints', async () => {
+    await fc.assert(
       fc.property(fc.oneof(floats, fc.float({ min: -100, max: 100, noNaN: true })), (n) => {
         const text = named('float4').output(n, CONTEXT)
         expect(vector.output(Float32Array.of(n), CONTEXT)).toBe(`[${text}]`)
@@ -35,8 +35,8 @@ describe('vectors', () => {
       { numRuns: 5000, examples: [[36134.0625], [36134.1875]] },
     )
   })
-  it('reads decimals to the nearest float4', () => {
-    fc.assert(
+  it('reads decimals to the nearest float4', async () => {
+    await fc.assert(
       fc.property(fc.bigInt(0n, 10n ** 20n), fc.integer({ min: -45, max: 15 }), (digits, exponent) => {
         const text = `${digits}e${exponent}`
         let expected: unknown
@@ -50,8 +50,8 @@ describe('vectors', () => {
       { numRuns: 2000 },
     )
   })
-  it('keys order as values, equal values hash alike', () => {
-    fc.assert(
+  it('keys order as values, equal values hash alike', async () => {
+    await fc.assert(
       fc.property(fc.oneof(few, values), fc.oneof(few, values), (a, b) => {
         const order = vector.compare!(a, b)
         expect(signOf(keyOf(vector, a), keyOf(vector, b))).toBe(order)
@@ -81,8 +81,8 @@ describe('the kernel agrees with plain TypeScript', () => {
   const size = (a: Float32Array, b: Float32Array) =>
     a.reduce((sum, n, i) => sum + (Math.abs(n) + Math.abs(b[i]!)) ** 2, 0)
 
-  it('on whole numbers exactly, packed, by slots and in pairs, at any number of dimensions', () => {
-    fc.assert(
+  it('on whole numbers exactly, packed, by slots and in pairs, at any number of dimensions', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 100 }), fc.integer({ min: 1, max: 20 }), fc.nat(), (dims, count, seed) => {
         const packed = kernel.floats(PAGE_BYTES + 4 * (seed % 5), dims * count)
         const out = kernel.floats(PAGE_BYTES * 4, count)
@@ -106,10 +106,10 @@ describe('the kernel agrees with plain TypeScript', () => {
       { numRuns: 100 },
     )
   })
-  it('on fractions to a float4', () => {
+  it('on fractions to a float4', async () => {
     // Squares of what is smaller vanish from float4 sums before they vanish from doubles.
     const unit = fc.float({ min: -4, max: 4, noNaN: true }).map((n) => (Math.abs(n) < 1e-15 ? 0 : n))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(unit, unit), { minLength: 1, maxLength: 200 }), (pairs) => {
         const a = Float32Array.from(pairs, ([x]) => x)
         const b = Float32Array.from(pairs, ([, y]) => y)

@@ -1,5 +1,5 @@
 /** The reader gives the same messages however the bytes are cut, refuses what PostgreSQL refuses, and never reads outside a message. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { Body, decodeText, FrameReader, MessageError } from '../../server/pgwire/reader.ts'
 import { SqlError } from '../../sql/types/error.ts'
@@ -54,8 +54,8 @@ const stream = fc.array(frame, { maxLength: 12 }).chain((frames) => {
 })
 
 describe('framing', () => {
-  test('any chunking gives the same messages', () => {
-    fc.assert(
+  test('any chunking gives the same messages', async () => {
+    await fc.assert(
       fc.property(stream, ({ frames, bytes, cuts }) => {
         expect(readAll(bytes, cuts)).toEqual(frames)
       }),
@@ -63,8 +63,8 @@ describe('framing', () => {
     )
   })
 
-  test('byte by byte', () => {
-    fc.assert(
+  test('byte by byte', async () => {
+    await fc.assert(
       fc.property(stream, ({ frames, bytes }) => {
         expect(readAll(bytes, Array.from(bytes.keys()))).toEqual(frames)
       }),
@@ -72,7 +72,7 @@ describe('framing', () => {
     )
   })
 
-  test('joined CopyData has the same bytes in the same order', () => {
+  test('joined CopyData has the same bytes in the same order', async () => {
     const joined = (frames: readonly Frame[]): Frame[] => {
       const out: { type: string; body: Uint8Array }[] = []
       for (const { type, body } of frames) {
@@ -82,7 +82,7 @@ describe('framing', () => {
       }
       return out
     }
-    fc.assert(
+    await fc.assert(
       fc.property(stream, ({ frames, bytes, cuts }) => {
         expect(joined(readAll(bytes, cuts, true))).toEqual(joined(frames))
       }),
@@ -102,8 +102,8 @@ describe('framing', () => {
     expect(body).toEqual(Buffer.alloc(100, 1))
   })
 
-  test('random bytes: messages or one FATAL 08P01, nothing else', () => {
-    fc.assert(
+  test('random bytes: messages or one FATAL 08P01, nothing else', async () => {
+    await fc.assert(
       fc.property(
         fc.constantFrom('startup', 'password', 'query' as const),
         fc.array(fc.uint8Array({ maxLength: 40 })),
@@ -136,9 +136,9 @@ describe('framing', () => {
 })
 
 describe('bodies', () => {
-  test('reading never leaves the message: a value or MessageError', () => {
+  test('reading never leaves the message: a value or MessageError', async () => {
     const step = fc.constantFrom('byte', 'uint16', 'int32', 'string', 'name', 'bytes', 'finish' as const)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 30 }), fc.array(step, { maxLength: 12 }), (bytes, steps) => {
         // Around the message lie bytes that must not be seen.
         const buffer = Buffer.concat([Buffer.alloc(8, 0xee), bytes, Buffer.alloc(8, 0)])
@@ -157,8 +157,8 @@ describe('bodies', () => {
     )
   })
 
-  test('names: the remembered one and others', () => {
-    fc.assert(
+  test('names: the remembered one and others', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom('', 'a', 'ab', 'abc', 'P0_1', 'ä', 'äb', 'P0_12'), { maxLength: 20 }),
         (names) => {
@@ -172,8 +172,8 @@ describe('bodies', () => {
     )
   })
 
-  test('text is UTF-8 or 22021', () => {
-    fc.assert(
+  test('text is UTF-8 or 22021', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), (text) => {
         const bytes = Buffer.from(text)
         expect(decodeText(bytes, 0, bytes.length)).toBe(bytes.toString())
@@ -194,7 +194,7 @@ describe('bodies', () => {
   })
 })
 
-test('messages of megabytes, which are put together while they come, are whole among their neighbours', () => {
+test('messages of megabytes, which are put together while they come, are whole among their neighbours', async () => {
   const long = (bytes: number) => Uint8Array.from({ length: bytes }, (_, i) => i % 251)
   const sent: Frame[] = [
     { type: 'P', body: long(3) },
@@ -203,7 +203,7 @@ test('messages of megabytes, which are put together while they come, are whole a
     { type: 'B', body: long(9) },
   ]
   const bytes = Buffer.concat(sent.map(encode))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.nat(bytes.length), { maxLength: 40 }), (cuts) => {
       expect(Buffer.concat(readAll(bytes, cuts).map(encode)).equals(bytes)).toBe(true)
     }),

@@ -1,5 +1,5 @@
 /** DataRow's fast ways write what the plain way would: every value reads back as its type's text or bytes. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { rowDescription } from '../../server/pgwire/messages.ts'
 import { RowShape } from '../../server/pgwire/row.ts'
@@ -57,8 +57,8 @@ function expected({ type, value, format }: Column): Buffer | null {
   return Buffer.from(String(value))
 }
 
-test('rows of every kind, one after the other in one buffer', () => {
-  fc.assert(
+test('rows of every kind, one after the other in one buffer', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.array(column, { maxLength: 8 }), { maxLength: 10 }), (rows) => {
       const to = createByteWriter(64)
       for (const row of rows) {

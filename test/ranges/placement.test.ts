@@ -1,5 +1,5 @@
 /** The planner, on paper. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { ARRIVING_MAX } from '../../replication/placement/board.ts'
 import { contentsOf } from '../../replication/placement/extents.ts'
@@ -200,9 +200,9 @@ const anyRange = fc.record({
 
 test('from anywhere it comes to rest, one copy a step, with every range as its table wants it', {
   timeout: 600_000,
-}, () => {
+}, async () => {
   const nodes = fc.array(anyNode, { maxLength: 7, size: 'max' })
-  fc.assert(
+  await fc.assert(
     fc.property(nodes, fc.array(anyRange, { maxLength: 40, size: 'max' }), (others, ranges) => {
       const cluster = new PaperCluster(3)
       for (const node of others) cluster.join(node)
@@ -238,10 +238,10 @@ test('from anywhere it comes to rest, one copy a step, with every range as its t
 
 test('equal nodes end with equal shares, and loads that waver by a third move nothing to and fro', {
   timeout: 600_000,
-}, () => {
+}, async () => {
   const loads = fc.array(fc.nat(1500), { minLength: 1, maxLength: 60, size: 'max' })
-  fc.assert(
-    fc.property(fc.integer({ min: 3, max: 8 }), loads, fc.infiniteStream(fc.nat(33)), (nodes, rates, noise) => {
+  await fc.assert(
+    fc.property(fc.integer({ min: 3, max: 8 }), loads, fc.iterator(fc.nat(33)), (nodes, rates, noise) => {
       const cluster = new PaperCluster(nodes)
       for (const writes of rates) cluster.add(1, { writes })
       cluster.settle()
@@ -251,7 +251,7 @@ test('equal nodes end with equal shares, and loads that waver by a third move no
       for (let round = 0; round < 40; round++) {
         cluster.ranges = cluster.ranges.map((range, place) => ({
           ...range,
-          writes: rates[place]! * (1 + noise.next().value / 100),
+          writes: rates[place]! * (1 + noise.next().value! / 100),
         }))
         traded.push(...cluster.settle())
       }

@@ -44,7 +44,7 @@ test('backups, restores at a moment and snapshots are whole', { timeout: LIMIT_M
   const early = [...tellers.acknowledged]
   const follower = spawn(process.execPath, [COMMAND, 'backup', archive, '--follow', ...there])
   onTestFinished(() => void follower.kill('SIGKILL'))
-  for (let said = ''; !said.includes('is kept in'); ) said += (await once(follower.stdout, 'data'))[0]
+  for (let said = ''; !said.includes('is kept in');) said += (await once(follower.stdout, 'data'))[0]
   await tellers.more(50)
   const late = [...tellers.acknowledged]
   const [[, at]] = (await ask(server, 'select pg_sleep(0.01), clock_timestamp()::text')) as [[string, string]]

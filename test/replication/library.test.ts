@@ -3,7 +3,7 @@ import { appendFileSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setImmediate as nextTurn } from 'node:timers/promises'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import {
   FileStorage,
@@ -136,7 +136,7 @@ test('a router moves only the shards of the node that comes or goes', () => {
   expect(() => new ShardRouter({ replicationFactor: 0 })).toThrow(RangeError)
 })
 
-test('JumpHash is the one of the paper', () => {
+test('JumpHash is the one of the paper', async () => {
   // Go's and Guava's implementations test themselves with these.
   const known: readonly (readonly [bigint, number, number])[] = [
     [1n, 1, 0],
@@ -150,7 +150,7 @@ test('JumpHash is the one of the paper', () => {
   ]
   for (const [key, buckets, bucket] of known) expect(JumpHash.hash(key, buckets)).toBe(bucket)
   expect(() => JumpHash.hash('a', 0)).toThrow(RangeError)
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.integer({ min: 1, max: 500 }), (key, buckets) => {
       const [before, after] = [JumpHash.hash(key, buckets), JumpHash.hash(key, buckets + 1)]
       expect(after === before || after === buckets).toBe(true)
@@ -166,15 +166,15 @@ interface Mergeable<T> {
 }
 
 /** Three nodes change their copies and merge some of them; then all are merged, in any order and as often as you like. */
-function converges<T extends Mergeable<T>, C>(
+async function converges<T extends Mergeable<T>, C>(
   make: (node: string, saved?: ReturnType<T['toJSON']>) => T,
   change: fc.Arbitrary<C>,
   apply: (copy: T, change: C) => void,
   shown: (copy: T) => unknown,
-): void {
+): Promise<void> {
   const node = fc.integer({ min: 0, max: 2 })
   const step = fc.oneof(fc.record({ node, change }), fc.record({ node, from: node }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
       const copies = ['a', 'b', 'c'].map((name) => make(name))
       for (const each of steps) {
@@ -202,32 +202,32 @@ function converges<T extends Mergeable<T>, C>(
 const amount = fc.integer({ min: 0, max: 100 })
 const letter = fc.constantFrom('p', 'q', 'r')
 
-test('copies that have heard of the same changes are the same', () => {
-  converges<GCounter, number>(
+test('copies that have heard of the same changes are the same', async () => {
+  await converges<GCounter, number>(
     (node, saved) => new GCounter(node, saved),
     amount,
     (copy, by) => copy.increment(by),
     (copy) => copy.value(),
   )
-  converges<PNCounter, [boolean, number]>(
+  await converges<PNCounter, [boolean, number]>(
     (node, saved) => new PNCounter(node, saved),
     fc.tuple(fc.boolean(), amount),
     (copy, [isUp, by]) => (isUp ? copy.increment(by) : copy.decrement(by)),
     (copy) => copy.value(),
   )
-  converges<LWWRegister<string>, [string, number]>(
+  await converges<LWWRegister<string>, [string, number]>(
     (node, saved) => new LWWRegister(node, saved),
     fc.tuple(letter, fc.integer({ min: 0, max: 5 })),
     (copy, [value, timestamp]) => void copy.set(value, timestamp),
     (copy) => copy.toJSON(),
   )
-  converges<ORSet<string>, [boolean, string]>(
+  await converges<ORSet<string>, [boolean, string]>(
     (node, saved) => new ORSet(node, saved),
     fc.tuple(fc.boolean(), letter),
     (copy, [isAdded, item]) => (isAdded ? copy.add(item) : void copy.remove(item)),
     (copy) => copy.values().sort(),
   )
-  converges<VectorClock, null>(
+  await converges<VectorClock, null>(
     (_, saved) => new VectorClock(saved),
     fc.constant(null),
     (copy) => copy.increment('n'),

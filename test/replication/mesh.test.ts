@@ -62,7 +62,7 @@ test('a node of another cluster reads nothing, nor does one without a certificat
   const read = async (socket: Socket): Promise<string> => {
     let said = ''
     socket.on('error', () => {})
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       said += chunk
       if (said.includes('nonce')) socket.destroy()
     })
@@ -108,7 +108,7 @@ const say = (socket: Socket, value: object): boolean => socket.write(Buffer.conc
 function framesOf(socket: Socket): unknown[] {
   const reader = new FrameReader()
   const frames: unknown[] = []
-  socket.on('data', (chunk) => {
+  socket.on('data', (chunk: Buffer) => {
     reader.push(chunk)
     for (let frame = reader.next(); frame !== undefined; frame = reader.next()) frames.push(frame)
   })

@@ -185,7 +185,7 @@ test('a query that begins while its replica catches up misses no rows', { timeou
       process.kill(second.pid, 'SIGCONT')
     }
     const read = async (reader: (typeof readers)[number]): Promise<void> => {
-      for (let n = 0; n !== round; ) {
+      for (let n = 0; n !== round;) {
         const [row] = (await reader.query('select count(*)::int, max(n) from t')).rows
         counts.add(row.count)
         n = row.max

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, expect, test } from 'vitest'
 import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
 import { nextRow } from '../../storage/engine/page.ts'
@@ -67,7 +67,7 @@ function read(engine: Engine, options: ScanOptions, want: () => number, between?
 
 test('as a plain scan, at any time, with pages of any size', async () => {
   const engine = await filled(1)
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.record({
         at: fc.integer({ min: 1, max: 5 }),

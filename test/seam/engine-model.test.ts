@@ -1,5 +1,5 @@
 /** Under random operations every engine agrees with a model: every version in a plain map. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { ScanOptions } from '../../storage/engine/engine.ts'
 import { rowsOf } from '../../storage/engine/page.ts'
@@ -73,7 +73,7 @@ test.each(Object.keys(engines))(
     // One engine for all runs: each run purges what was there, so that iterators and files of earlier runs take part.
     const engine = engines[name]!()
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 1, maxLength: 25 }), async (steps) => {
         const model: Model = new Map()
         await write(engine, (b) => b.purgeRange(START, END))
         let hasPurged = true

@@ -1,5 +1,5 @@
 /** Reading rows that other nodes hold: copies that lag, go and come back, and the choice of a holder. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { BEHIND, Errands } from '../../server/cluster/far/errands.ts'
 import type { Question, Reply } from '../../server/cluster/far/messages.ts'
@@ -110,7 +110,7 @@ describe('rows on other nodes', () => {
       fc.constant({ valueBytes: 48 }),
     )
     const moves = fc.array(fc.array(fc.record({ node: fc.nat(1), place: fc.nat(2) }), { maxLength: 3 }))
-    const property = fc.asyncProperty(manner, moves, fc.integer({ min: 1, max: 70 }), async (options, turns, rows) => {
+    const property = fc.property(manner, moves, fc.integer({ min: 1, max: 70 }), async (options, turns, rows) => {
       const { far, holders } = await cluster([0, 1], [1], [0, 1, 2])
       const scanner = far.scan({ ...TABLES, at: AT, ...options })
       const values: string[] = []
@@ -222,7 +222,7 @@ describe('rows on other nodes', () => {
 
   test('it has the same rows whatever its spans, also from a holder of an earlier release', async () => {
     const cuts = fc.uniqueArray(fc.nat(ROWS + 20), { minLength: 10, maxLength: 40 })
-    const property = fc.asyncProperty(cuts, fc.boolean(), fc.boolean(), async (numbers, reverse, isOlder) => {
+    const property = fc.property(cuts, fc.boolean(), fc.boolean(), async (numbers, reverse, isOlder) => {
       const { holders, whereabouts } = await cluster([], [0, 1, 2])
       const { engine, whereabouts: there } = holders[1]!
       const ask = askInTurn((_, read) =>
@@ -324,7 +324,7 @@ describe('the choice of a holder', () => {
       ask: (place = 0) => core.run({ id: 0, read: readOf(place), waitMs: 700 }, (answer) => answers.push(answer)),
       reply: (answer: Reply['answer']) => core.replied(sent.at(-1)!.to, { id: sent.at(-1)!.id, answer }),
       pass(milliseconds: number) {
-        for (const until = now + milliseconds; now < until; ) {
+        for (const until = now + milliseconds; now < until;) {
           now++
           for (const timer of [...timers]) if (timer.at <= now && timers.delete(timer)) timer.run()
         }

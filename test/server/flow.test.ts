@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { connect } from 'node:net'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { FLOW_BYTES } from '../../server/pgwire/writer.ts'
 import { eventually, type Served, serveFake } from './fixture.ts'
@@ -193,7 +193,7 @@ test('answers do not depend on how the client cuts its bytes', async () => {
   const expected = await talk([])
   expect(expected.filter((line) => line === 'Z I')).toHaveLength(7)
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(conversation.length), { maxLength: 40 }), async (cuts) => {
+    fc.property(fc.array(fc.nat(conversation.length), { maxLength: 40 }), async (cuts) => {
       expect(await talk(cuts)).toEqual(expected)
     }),
     { numRuns: 60 },

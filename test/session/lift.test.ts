@@ -3,7 +3,7 @@
  * their positions. A nested comment at the end keeps a statement from being lifted and moves nothing.
  */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parseQuery } from '../../sql/parser/parser.ts'
 import type { ClientSession } from '../../sql/session/client-session.ts'
@@ -305,7 +305,7 @@ const statement = fc.oneof(
 
 describe('lifted literals', () => {
   test('any statement answers as with its literals in place', async () => {
-    await fc.assert(fc.asyncProperty(statement, same), { numRuns: Number(process.env.RUNS ?? rounds(200, 600)) })
+    await fc.assert(fc.property(statement, same), { numRuns: Number(process.env.RUNS ?? rounds(200, 600)) })
   })
 
   test.each([

@@ -30,7 +30,7 @@ afterEach(() => {
 /** A statement that works for `ms`, pausing whenever its slice is over; `worked` hears of each slice. */
 async function statement(account: Account, ms: number, worked: (ms: number) => void): Promise<void> {
   startStatement(now, account)
-  for (let left = ms, slice = 0; ; ) {
+  for (let left = ms, slice = 0; ;) {
     now += STEP_MS
     left -= STEP_MS
     slice += STEP_MS

@@ -154,7 +154,7 @@ test('how far a COPY has come, and an index', async () => {
   expect(shown[0]).toContain('filled|COPY FROM|PIPE|6|2|1')
   await db.ask('insert into filled select generate_series(1, 30000)')
   const made = db.ask('create index on filled (a)')
-  for (let done = false; !done && shown.length < 1000; ) {
+  for (let done = false; !done && shown.length < 1000;) {
     void made.then(() => {
       done = true
     })

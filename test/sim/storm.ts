@@ -23,9 +23,7 @@ import { World } from './world.ts'
 
 /** Mistakes that a storm has to find, or it would find nothing. */
 export type Mistake =
-  | 'a disk that forgets what it has synced'
-  | 'reads that nobody confirms'
-  | 'a vote that is not kept'
+  'a disk that forgets what it has synced' | 'reads that nobody confirms' | 'a vote that is not kept'
 
 export interface Course {
   readonly events: number

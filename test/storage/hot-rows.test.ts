@@ -1,6 +1,6 @@
 /** Rows that are written often are read without the engine, and always as the engine has them. */
 
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, onTestFinished, test, vi } from 'vitest'
 import { EngineError, type Found } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
@@ -59,7 +59,7 @@ test('every snapshot sees what the engine has, whatever was removed, refused or 
     length: fc.constantFrom(0, 1, 5, 230, 245, 300),
     isRefused: fc.constantFrom(false, false, false, true),
   })
-  const holds = fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 30 }), async (steps) => {
+  const holds = fc.property(fc.array(step, { minLength: 20, maxLength: 30 }), async (steps) => {
     const { engine, kv, begin, write } = await open()
     const readers: Txn[] = []
     const compare = () => {

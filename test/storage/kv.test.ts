@@ -86,7 +86,7 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     write(first, 1, 'one')
     const at = await first.commit()
     const second = begin(kv)
-    second.lock(row(1), 'update', 'wait')
+    void second.lock(row(1), 'update', 'wait')
     second.remove(row(1))
     write(second, 2, 'two')
     await second.commit()
@@ -354,7 +354,7 @@ describe.each(Object.keys(STORES))('%s', (name) => {
     }
     const remove = begin(kv)
     for (let n = 0; n < 500; n++) {
-      remove.lock(row(n), 'update', 'wait')
+      void remove.lock(row(n), 'update', 'wait')
       remove.isChanged(row(n))
       remove.remove(row(n))
     }
@@ -544,8 +544,8 @@ test('with a deadlock timeout the wait that lasts longest looks first', async ()
   const kv = await open(engine, { clock })
   const slow: Partial<BeginOptions> = { pid: 1, deadlockTimeoutMs: () => 1000 }
   const [a, b] = [begin(kv, slow), begin(kv, { ...slow, pid: 2, deadlockTimeoutMs: () => 10 })]
-  a.lock(row(1), 'update', 'wait')
-  b.lock(row(2), 'update', 'wait')
+  void a.lock(row(1), 'update', 'wait')
+  void b.lock(row(2), 'update', 'wait')
   const aWaits = a.lock(row(2), 'update', 'wait') as Promise<boolean>
   const bWaits = reasonOf(b.lock(row(1), 'update', 'wait') as Promise<boolean>)
   clock.advance(10)
@@ -560,7 +560,7 @@ test('a lock that only a buffered write stands for goes with the write', async (
   const kv = await open(engine)
   const bulk = begin(kv)
   for (let n = 0; n < 5000; n++) write(bulk, n, 'v')
-  bulk.lock(row(9000), 'update', 'wait') // locked, not written
+  void bulk.lock(row(9000), 'update', 'wait') // locked, not written
   const mark = bulk.savepoint()
   for (let n = 5000; n < 6000; n++) write(bulk, n, 'v')
   bulk.put(row(9000), Buffer.from('v'))
@@ -698,7 +698,7 @@ test('spans that end nowhere are empty, and others keep to their ends', async ()
   expect(values(kv, { from: row(7), to: SPAN.to })).toEqual(['7', '8', '9'])
   const check = begin(kv)
   expect(check.anyIn({ from: row(3), to: row(4) })).toBe(true)
-  check.lock(row(3), 'update', 'wait')
+  void check.lock(row(3), 'update', 'wait')
   check.remove(row(3))
   expect(check.anyIn({ from: row(3), to: row(4) })).toBe(false)
   check.rollback()

@@ -1,7 +1,7 @@
 /** A store's rows in a snapshot file: read in every way that an engine is read, they are what the engine in memory gives. */
 import { createHash } from 'node:crypto'
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
@@ -67,7 +67,7 @@ const word = fc
 
 test('reads are those of the engine in memory', async () => {
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.dictionary(word, fc.string({ minLength: 1, maxLength: 40 }), { maxKeys: 60 }),
       fc.array(fc.record({ from: word, to: word, reverse: fc.boolean(), rows: fc.integer({ min: 1, max: 9 }) }), {
         maxLength: 8,

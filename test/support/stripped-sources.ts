@@ -12,7 +12,6 @@ import { pathToFileURL } from 'node:url'
 import { crc32 } from 'node:zlib'
 import { type Plugin as BuildPlugin, build } from 'esbuild'
 import type { Plugin } from 'vitest/config'
-import { withSharedClasses } from '../../server/packaging/spreads.js'
 
 const { ROOT, writeWhole } = createRequire(import.meta.url)('../../server/bin/script-file.cjs')
 /** Checkouts that share their node_modules must not test each other's sources. */
@@ -37,7 +36,7 @@ const eachByItself: BuildPlugin = {
     })
     onLoad({ filter: /\.ts$/ }, async ({ path }) => ({
       loader: 'ts',
-      contents: withSharedClasses(await readFile(path, 'utf8'))
+      contents: (await readFile(path, 'utf8'))
         .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(path).href))
         .replaceAll('import.meta.dirname', JSON.stringify(dirname(path))),
     }))
@@ -57,7 +56,7 @@ export const strippedSources: Plugin = {
       bundle: true,
       packages: 'external',
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format: 'esm',
       sourcemap: true,
       sourcesContent: false,

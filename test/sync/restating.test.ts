@@ -1,5 +1,5 @@
 /** Values that DDL says again merge like any writes: peers that have all met stay alike, and no column is left empty. */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { conflictsOf, decide } from '../../replication/sync/conflicts.ts'
 import { Draft } from '../../replication/sync/copy.ts'
@@ -10,7 +10,7 @@ import { valueIn } from '../../replication/sync/values.ts'
 const peer = fc.nat(2)
 const step = fc.tuple(fc.constantFrom('write', 'restate', 'restate', 'hear', 'hear', 'decide'), peer, peer)
 
-test('peers agree on a value', () => {
+test('peers agree on a value', async () => {
   const story = fc.property(fc.array(step, { minLength: 5, maxLength: 30, size: 'max' }), (steps) => {
     const histories: History[] = [NO_HISTORY, NO_HISTORY, NO_HISTORY]
     let rejections = 0
@@ -36,5 +36,5 @@ test('peers agree on a value', () => {
     // Two who decide apart may each reject what the other keeps: then the tables' values are recorded anew.
     if (rejections < 2) expect(valueIn(all.writes, 'v')).toBeDefined()
   })
-  fc.assert(story, { numRuns: 4000, seed: 1 })
+  await fc.assert(story, { numRuns: 4000, seed: 1 })
 })

@@ -249,7 +249,7 @@ describe('the transaction is the session’s', () => {
     const client = await connect(`${LENT} -c idle_in_transaction_session_timeout=1500`)
     await onThread(client, ALIVE)
     await ask(client, query('begin'))
-    for (const began = performance.now(); performance.now() - began < 1800; )
+    for (const began = performance.now(); performance.now() - began < 1800;)
       expect(await rows(client, 'select 1')).toEqual(['1'])
     expect(await client.rest()).toEqual([expect.stringContaining('FATAL 25P03'), 'closed'])
   })

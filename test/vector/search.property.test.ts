@@ -2,7 +2,7 @@
  * Whatever is asked of a vector index, with an effort beyond its size, is what a scan and a sort give: under any filter, in
  * any dress of the order, while transactions of two sessions change the rows.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { expect, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 import { rounds } from '../support/rounds.ts'
@@ -121,7 +121,7 @@ async function compare(effort: number, check: (found: string, exact: string, tex
     let asked = 0
     let indexed = 0
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
+      fc.property(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
         for (const each of steps) {
           if (each.kind === 'run') {
             await ask(each.sql, each.session)

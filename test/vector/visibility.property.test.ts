@@ -6,7 +6,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { afterEach, beforeEach, expect, test } from 'vitest'
 import type { SqlError } from '../../sql/types/error.ts'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
@@ -242,7 +242,7 @@ test(
     let asked = 0
     let indexed = 0
     await fc.assert(
-      fc.asyncProperty(steps, fc.constantFrom(0, 0.02, 0.3), async (story, pace) => {
+      fc.property(steps, fc.constantFrom(0, 0.02, 0.3), async (story, pace) => {
         known.clear()
         db = await openDatabaseOver({ vectorFolder: folder, vectorGraphs: () => openGraphs(new SlowPool(1)) })
         await db.run(

@@ -9,6 +9,7 @@ export const process = {
   platform: 'browser',
   arch: 'wasm',
   pid: 1,
+  constrainedMemory: (): number => 0,
   nextTick: (run: () => void): void => queueMicrotask(run),
 }
 

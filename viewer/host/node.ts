@@ -45,6 +45,7 @@ export const isAbsolute = (path: string): boolean => path.startsWith('/')
 
 // os, v8, vm
 export const tmpdir = (): string => '/'
+export const totalmem = (): number => Number.POSITIVE_INFINITY
 export const availableParallelism = (): number => 1
 /** The browser has its own bound, and does not say how near it is. */
 export const getHeapStatistics = () => ({

@@ -45,7 +45,7 @@ export class Lines {
     let why: string | undefined
     let refusals = 0
     let refusedWith: unknown
-    for (const began = performance.now(); ; ) {
+    for (const began = performance.now(); ;) {
       const { leader } = roster.group
       const primary = leader && roster.contacts().get(leader)
       if (leader !== undefined && primary !== undefined) {

@@ -232,7 +232,7 @@ export class Helm {
   /** Until all nodes have the shape, as this one sees them. Throws 57014. */
   async settled(switched: Switched): Promise<void> {
     const { consistency, previous } = switched
-    for (const end = performance.now() + SETTLE_MS; consistency !== previous && !(await this.#isSettled(switched)); ) {
+    for (const end = performance.now() + SETTLE_MS; consistency !== previous && !(await this.#isSettled(switched));) {
       if (performance.now() > end)
         throw sqlError('57014', `the consistency becomes "${consistency}", but not all nodes have come so far`)
       await sleep(50)
@@ -322,7 +322,7 @@ export class Helm {
       // A commit may have been under way.
       const division = await this.#join(invitation, () => this.checkEmpty()).finally(() => intake.discard())
       // So that the list of nodes has their endpoints: those come with the primary's heartbeats.
-      for (const end = performance.now() + SILENCE_MS; this.#steering.cards().size < 2 && performance.now() < end; )
+      for (const end = performance.now() + SILENCE_MS; this.#steering.cards().size < 2 && performance.now() < end;)
         await sleep(50)
       return division
     })

@@ -180,7 +180,7 @@ export class Peers {
       }
       let left = new Set(await letters())
       if (left.size === 0 || (await this.#hasBacklog(exchange))) continue
-      for (const end = performance.now() + LETTERS_MS; left.size > 0; ) {
+      for (const end = performance.now() + LETTERS_MS; left.size > 0;) {
         const message = `there are dead letters: ${left.size} on ${this.#identity().name}`
         if (performance.now() > end) throw differing(name, { code: 'unapplied', message })
         await sleep(TICK_MS)

@@ -75,7 +75,7 @@ export async function giveStore(client: pg.Client, taker: Taker): Promise<number
     'select name, bytes::float8 from alopex_backup_begin() where bytes >= 0',
   )
   let sent = 0
-  for (let wanted = await taker.begin(files); wanted !== undefined; ) {
+  for (let wanted = await taker.begin(files); wanted !== undefined;) {
     const { block, name, at, length, known } = wanted
     const { rows } = await client.query<Omit<Piece, 'block'>>(READ_PIECE, [name, at, length, known])
     if (rows[0]!.bytes !== null) sent++
@@ -125,7 +125,7 @@ export class FolderTaker implements Taker {
       throw sqlError('22000', `${name} arrived damaged at ${at}`)
     if (bytes !== null)
       await this.#inFile(name, async (file) => {
-        for (let done = 0; done < length; )
+        for (let done = 0; done < length;)
           done += (await file.write(bytes, done, length - done, at + done)).bytesWritten
       })
     const next = await this.#next(at + length, block + 1)

@@ -30,7 +30,7 @@ export function sqlPortAt(host: string, port: number): Promise<number> {
       socket.off('error', reject).on('error', () => end())
       socket.on('close', () => end()).write(QUESTION)
     })
-    socket.on('data', (chunk) => {
+    socket.on('data', (chunk: Buffer) => {
       if (socket.bytesRead === chunk.length && chunk[0] !== 0) return end()
       reader.push(chunk)
       try {

@@ -24,7 +24,7 @@ export async function copyTable(
   let isOver = false
   async function gather(): Promise<Buffer> {
     const some: Buffer[] = []
-    for (let bytes = 0; bytes < MESSAGE_BYTES && !isOver; ) {
+    for (let bytes = 0; bytes < MESSAGE_BYTES && !isOver;) {
       const line = await lines.next()
       if (line.done === true) isOver = true
       else bytes += some[some.push(line.value) - 1]!.length
@@ -32,7 +32,7 @@ export async function copyTable(
     return Buffer.concat(some)
   }
   async function* transaction(): AsyncGenerator<Buffer> {
-    for (let bytes = 0; bytes < statementBytes && !isOver; ) {
+    for (let bytes = 0; bytes < statementBytes && !isOver;) {
       const message = await gather()
       bytes += message.length
       yield message

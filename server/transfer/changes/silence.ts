@@ -60,7 +60,7 @@ async function watch(
   socket.prependListener('data', () => {
     answeredBytes = socket.bytesWritten
   })
-  for (let looks = 0, isSilent = false; !isSilent; ) {
+  for (let looks = 0, isSilent = false; !isSilent;) {
     const read = waits() ? socket.bytesRead : undefined
     await sleep(lookMs, undefined, { ref: false })
     if (socket.destroyed) return

@@ -74,7 +74,7 @@ function requireWestern(path: string, head: Buffer): void {
 }
 
 function* linesOf(bytes: Buffer): Generator<Buffer> {
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     const end = bytes.indexOf(NEWLINE, at)
     const next = end < 0 ? bytes.length : end + 1
     yield bytes.subarray(at, next)

@@ -84,7 +84,7 @@ export class RecordReader {
   /** From a quote to behind the one that closes it; undefined when that has not come. */
   #quoted(all: string, from: number, isLast: boolean): { readonly text: string; readonly next: number } | undefined {
     let text = ''
-    for (let at = from + 1; ; ) {
+    for (let at = from + 1; ;) {
       const close = all.indexOf('"', at)
       if (close < 0 || (!isLast && close + 1 >= all.length)) {
         if (isLast) throw new ConfigError(`line ${this.#line}: a quote is opened and never closed`)

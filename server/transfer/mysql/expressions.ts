@@ -208,7 +208,7 @@ class Reader {
   /** A select list comes before the subqueries whose columns it uses, so those are read ahead. */
   #learnDerivedTables(): void {
     const start = this.#at
-    for (let depth = 0; depth >= 0 && this.#peek() !== ''; ) {
+    for (let depth = 0; depth >= 0 && this.#peek() !== '';) {
       const token = this.#next()
       if (token === '(' && this.#peek() === 'select' && /^(?:from|join|\()$/.test(this.#peek(-2)))
         this.#enclosed('from')

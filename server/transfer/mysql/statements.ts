@@ -16,11 +16,11 @@ const COMMENT = new RegExp(String.raw`(${IN_QUOTES.source})|/\*[\s\S]*?\*/|(?:--
 
 export const utf8 = (text: string): string => Buffer.from(text, 'latin1').toString()
 export const isUtf8 = (text: string): boolean => buffer.isUtf8(Buffer.from(text, 'latin1'))
-/** MySQL's latin1 is windows-1252, which Node 20 only decodes rightly as a stream. */
+/** MySQL's latin1 is windows-1252. */
 const LATIN1 = new TextDecoder('windows-1252')
 /** The same text in the bytes of UTF-8. */
 export const fromLatin1 = (text: string): string =>
-  Buffer.from(LATIN1.decode(Buffer.from(text, 'latin1'), { stream: true })).toString('latin1')
+  Buffer.from(LATIN1.decode(Buffer.from(text, 'latin1'))).toString('latin1')
 export const unquoted = (name: string): string =>
   name.startsWith('`') ? name.slice(1, -1).replaceAll('``', '`') : name
 export const uncommented = (text: string): string => text.replaceAll(COMMENT, (_, inQuotes?: string) => inQuotes ?? ' ')
@@ -88,7 +88,7 @@ class Cutter {
     const special = new RegExp(`['"\`/*#\\x${delimiterStart}-]`, 'g')
     // A comment that servers run has strings and comments of its own.
     let isInRunComment = false
-    for (let at = 0; at < all.length; ) {
+    for (let at = 0; at < all.length;) {
       if (!isInRunComment && all.startsWith(this.#delimiter, at)) return at
       const character = all[at]!
       if (character === "'" || character === '"' || character === '`') at = endOfQuoted(all, at)

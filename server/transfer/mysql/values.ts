@@ -7,18 +7,7 @@ import { ConfigError } from '../../config/config.ts'
 import { endOfQuoted, fromLatin1 } from './statements.ts'
 
 export type ValueKind =
-  | 'plain'
-  | 'number'
-  | 'year'
-  | 'time'
-  | 'set'
-  | 'bytes'
-  | 'bits'
-  | 'vector'
-  | 'boolean'
-  | 'date'
-  | 'instant'
-  | 'enum'
+  'plain' | 'number' | 'year' | 'time' | 'set' | 'bytes' | 'bits' | 'vector' | 'boolean' | 'date' | 'instant' | 'enum'
 export interface ValueColumn {
   readonly name: string
   readonly kind: ValueKind

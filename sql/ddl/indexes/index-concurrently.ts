@@ -315,7 +315,7 @@ function waitingFor(session: Backend): ReadonlySet<number> {
   })
   const found = new Set([session.pid])
   const blocked = new Set(locks.filter((each) => found.has(each.pid) && each.granted).map((each) => each.target))
-  for (let before = 0; before < found.size; ) {
+  for (let before = 0; before < found.size;) {
     before = found.size
     for (const { pid, target, granted } of locks) if (!granted && blocked.has(target)) found.add(pid)
     for (const { pid, awaitedEnd } of pausing) if (found.has(awaitedEnd!)) found.add(pid)

@@ -20,7 +20,7 @@ export function registerLockTable(): void {
     const request = { session, mode: TABLE_LOCK_MODES[(node.mode ?? 8) - 1]!, waits: node.nowait !== true }
     if ((node.mode ?? 8) > 3) session.passage?.refuseHere('LOCK TABLE')
     const names = (node.relations ?? []).flatMap((each) => ('RangeVar' in each ? [each.RangeVar] : []))
-    for (let at = 0; at < names.length; ) {
+    for (let at = 0; at < names.length;) {
       const name = names[at]!
       const table = findToLock(session, name.schemaname, name.relname!)
       if (table === undefined) throw noRelation({ session }, name)

@@ -82,7 +82,7 @@ function* sorted(x: Execution, feeder: Feeder, groups: Groups): Steps {
 
 /** The rows of the first `count` groups, fewer at a time where final functions are slow. */
 function* finished(x: Execution, groups: Groups, count: number): Steps {
-  for (let from = 0; from < count; ) {
+  for (let from = 0; from < count;) {
     const began = performance.now()
     const rows = groups.rows(from, Math.min(count, from + groups.finishedAtOnce))
     from += rows.length

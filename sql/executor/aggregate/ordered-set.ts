@@ -64,7 +64,7 @@ const before = (rows: Sorted, direct: Row, order: RowOrder): number => leading(r
 /** How many rows pass the test, which holds up to some place in their order. */
 function leading(rows: Sorted, test: (row: Row) => boolean): number {
   let low = 0
-  for (let high = rows.length; low < high; ) {
+  for (let high = rows.length; low < high;) {
     const middle = (low + high) >>> 1
     if (test(rows.at(middle)!)) low = middle + 1
     else high = middle
@@ -125,7 +125,7 @@ function betweenIntervals(context: CallContext) {
 function mode(rows: Sorted, _direct: readonly Value[], { order }: OrderedSetInfo): Value {
   let best: Value = null
   let bestCount = 0
-  for (let from = 0; from < rows.length; ) {
+  for (let from = 0; from < rows.length;) {
     const first = rows.at(from)!
     passNode()
     let to = from + 1

@@ -138,7 +138,7 @@ export function compileWindow(plan: WindowPlan, env: CompileEnv): Operator {
     const results = columns.map(() => nulls(rows.length))
     const filling = columns.map((column, k) => column(stretch, () => (made ??= framesOf(stretch)), results[k]!))
     const ready = columns.map(() => first)
-    for (let from = first; from < end; ) {
+    for (let from = first; from < end;) {
       for (let k = 0; k < filling.length; k++) {
         while (ready[k] === from) {
           const { value } = filling[k]!.next()

@@ -234,7 +234,7 @@ export class Gate {
   }
 
   enter(thread: number): Timestamp {
-    for (let visible = Atomics.load(this.#words, VISIBLE); ; ) {
+    for (let visible = Atomics.load(this.#words, VISIBLE); ;) {
       Atomics.store(this.#words, reading(thread), visible)
       // Else `oldest` may have looked in between, and seen neither.
       const again = Atomics.load(this.#words, VISIBLE)

@@ -74,8 +74,7 @@ export interface SessionCall {
   readonly args: readonly (string | boolean)[]
 }
 export type CallAnswer =
-  | { readonly value: string | null }
-  | { readonly code: string; readonly message: string; readonly fields: ErrorFields }
+  { readonly value: string | null } | { readonly code: string; readonly message: string; readonly fields: ErrorFields }
 
 export type Asked = Question | SessionCall | Wanted
 

@@ -103,7 +103,7 @@ function firstRows(rows: Span, reader: Reader): Part[] {
   const scanner = reader.scan(rows)
   try {
     const page = scanner.next(FIRST_ROWS)
-    for (let at = 0; page !== undefined && at < page.bytes; ) {
+    for (let at = 0; page !== undefined && at < page.bytes;) {
       const end = at + PAGE_HEADER_BYTES + page.buffer.readUInt32LE(at)
       if (at > 0) cuts.push(page.buffer.latin1Slice(at + PAGE_HEADER_BYTES, end) as Key)
       at = end + page.buffer.readUInt32LE(at + 4)

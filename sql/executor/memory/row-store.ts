@@ -68,7 +68,7 @@ export class RowStore {
     const known = this.#page?.rows[place - this.#page.first]
     if (known !== undefined) return known
     let low = 0
-    for (let high = this.#pages.length - 1; low < high; ) {
+    for (let high = this.#pages.length - 1; low < high;) {
       const middle = (low + high + 1) >>> 1
       if (this.#pages[middle]!.first <= place) low = middle
       else high = middle - 1

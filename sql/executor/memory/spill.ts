@@ -559,7 +559,7 @@ export class SpillFile {
     if (together > this.#bytesMax)
       throw sqlError('53400', `temporary file size exceeds temp_file_limit (${this.#bytesMax / 1024}kB)`)
     try {
-      for (let at = 0; at < e.length; ) at += writeSync(this.#fd, e.buffer, at, e.length - at, this.#written + at)
+      for (let at = 0; at < e.length;) at += writeSync(this.#fd, e.buffer, at, e.length - at, this.#written + at)
     } catch (error) {
       throw failed(error, 'write to')
     }
@@ -641,7 +641,7 @@ class FileReader implements BatchReader {
   }
   next(): RowBatch | undefined {
     const batch: RowBatch = []
-    for (let bytes = 0; ; ) {
+    for (let bytes = 0; ;) {
       while (this.#filled - this.#at >= 4) {
         this.#decoder.at = this.#at
         const size = this.#decoder.uint32() + 4

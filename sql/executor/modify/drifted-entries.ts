@@ -121,7 +121,7 @@ export class DriftedEntries {
         const { buffer, bytes } = page
         const notes = this.#searches > 1 && this.#noted.size < NOTED_MAX
         let entry: Key | undefined
-        for (let o = 0; o < bytes; ) {
+        for (let o = 0; o < bytes;) {
           const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
           entry = buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key
           o = at + buffer.readUInt32LE(o + 4)

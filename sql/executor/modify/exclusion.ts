@@ -175,7 +175,7 @@ export class ExclusionRun {
           const { buffer, bytes, count } = page
           // Cutting one string costs a fraction of making each.
           const whole = buffer.latin1Slice(0, bytes)
-          for (let o = 0; o < bytes; ) {
+          for (let o = 0; o < bytes;) {
             const from = o + PAGE_HEADER_BYTES
             const at = from + buffer.readUInt32LE(o)
             o = at + buffer.readUInt32LE(o + 4)
@@ -203,7 +203,7 @@ export class ExclusionRun {
 
 /** What a search finds; undefined when it reads more entries than that. */
 function atMost(entries: number, search: Searching<string>): readonly Key[] | undefined {
-  for (let read = 0; read <= entries; ) {
+  for (let read = 0; read <= entries;) {
     const { done, value } = search.next()
     if (done === true) return value as readonly Key[]
     read += value

@@ -274,7 +274,7 @@ export function* lockParentTables(x: Execution, given: ForeignKey, values: Row):
 /** The referencing table, with all its partitions. */
 export function* lockChildTables(x: Execution, given: ForeignKey, mode: TableLockMode): Waits<ForeignKey | undefined> {
   let fk = yield* afterLocking(x, given, [given.childTable], mode)
-  for (let seen: ForeignKey | undefined; fk !== seen && fk?.childTable.partitioning !== undefined; ) {
+  for (let seen: ForeignKey | undefined; fk !== seen && fk?.childTable.partitioning !== undefined;) {
     seen = fk
     fk = yield* afterLocking(x, fk, partitionsBelow(fk.env.catalog, fk.childTable), mode)
   }
@@ -406,7 +406,7 @@ function* newestRows(x: Execution, span: Span, read: ChildReader): Generator<Chi
     for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
       const { buffer, bytes } = page
       const children: Child[] = []
-      for (let o = 0; o < bytes; ) {
+      for (let o = 0; o < bytes;) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
         const row = read(buffer, at)
         if (row !== undefined)
@@ -442,7 +442,7 @@ export function* entriesIn(x: Execution, span: Span): Generator<Key, void, undef
     for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {
       const { buffer, bytes } = page
       const keys: Key[] = []
-      for (let o = 0; o < bytes; ) {
+      for (let o = 0; o < bytes;) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
         o = at + buffer.readUInt32LE(o + 4)
         keys.push(buffer.latin1Slice(at, o) as Key)

@@ -82,7 +82,7 @@ function keysOf(x: Execution, span: Span): Key[] {
       const page = scanner.next(BATCH - keys.length)
       if (page === undefined) break
       const { buffer, bytes } = page
-      for (let o = 0; o < bytes; ) {
+      for (let o = 0; o < bytes;) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
         keys.push(buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key)
         o = at + buffer.readUInt32LE(o + 4)

@@ -58,7 +58,7 @@ export function* buildIndex(
   for (const page of newestPages(x, table)) {
     const { buffer, bytes } = page
     const view = viewOf(buffer)
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       if (pace.over()) yield SLICE_OVER
       const from = o + PAGE_HEADER_BYTES
       const at = from + view.getUint32(o, true)
@@ -132,7 +132,7 @@ function* excludeEachOther(x: Execution, table: TableWriter, run: IndexRun): Gen
   const exclusion = new ExclusionRun(table, run, x)
   for (const page of newestPages(x, table.table)) {
     const { buffer, bytes } = page
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const from = o + PAGE_HEADER_BYTES
       const at = from + buffer.readUInt32LE(o)
       o = at + buffer.readUInt32LE(o + 4)
@@ -161,7 +161,7 @@ function findRow(x: Execution, table: RelationRow, test: (row: Row, key: Key) =>
   const read = wholeRowReader(layoutOf(table, x.catalog))
   for (const page of newestPages(x, table)) {
     const { buffer, bytes } = page
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
       const key = buffer.latin1Slice(o + PAGE_HEADER_BYTES, at) as Key
       o = at + buffer.readUInt32LE(o + 4)
@@ -220,7 +220,7 @@ export function* rewriteTable(
   for (const page of newestPages(x, from)) {
     const { buffer, bytes } = page
     const view = viewOf(buffer)
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
       o = at + view.getUint32(o + 4, true)
       const checked = read?.(buffer, at)

@@ -71,7 +71,7 @@ export function compileProposal(scan: IndexScan, prefix: Key, env: CompileEnv): 
 /** Adds the keys of rows. */
 function addKeysOf({ buffer, bytes }: Page, rows: RowList): void {
   const view = viewOf(buffer)
-  for (let o = 0; o < bytes; ) {
+  for (let o = 0; o < bytes;) {
     const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
     rows.add(buffer, o + PAGE_HEADER_BYTES, at)
     o = at + view.getUint32(o + 4, true)
@@ -81,7 +81,7 @@ function addKeysOf({ buffer, bytes }: Page, rows: RowList): void {
 /** Adds the row keys that index entries have as their values. */
 function addKeysIn({ buffer, bytes }: Page, rows: RowList): void {
   const view = viewOf(buffer)
-  for (let o = 0; o < bytes; ) {
+  for (let o = 0; o < bytes;) {
     const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
     o = at + view.getUint32(o + 4, true)
     rows.add(buffer, at, o)

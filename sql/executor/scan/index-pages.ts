@@ -202,7 +202,7 @@ export class IndexPages {
       return this.#neighbours.first(entries)
     }
     const keys = keysIn(entries, txn)
-    for (let more: Page | undefined; keys.length < wanted && (more = this.#nextPage(wanted - keys.length)); )
+    for (let more: Page | undefined; keys.length < wanted && (more = this.#nextPage(wanted - keys.length));)
       keys.push(...keysIn(more, txn))
     this.#fetched += keys.length
     return txn.getMany(keys)
@@ -270,7 +270,7 @@ export function* rowsOfKeys(
   keys: readonly Key[],
   areEntries: boolean,
 ): Generator<Page | Pause, void, undefined> {
-  for (let from = 0, size = FIRST_LISTED_KEYS; from < keys.length; ) {
+  for (let from = 0, size = FIRST_LISTED_KEYS; from < keys.length;) {
     const some = from === 0 && keys.length <= size ? keys : keys.slice(from, from + size)
     const page = x.txn.getMany(areEntries ? keysIn(x.txn.getMany(some), x.txn) : some)
     from += size
@@ -288,7 +288,7 @@ export function keysIn(page: Page, txn: Txn): Key[] {
   const { hasBeneath } = txn
   // Cutting one string costs a fraction of making each.
   const whole = buffer.latin1Slice(0, bytes)
-  for (let o = 0; o < bytes; ) {
+  for (let o = 0; o < bytes;) {
     const at = o + PAGE_HEADER_BYTES + view.getUint32(o, true)
     const mayBeBeneath = hasBeneath && !isOwnRow(buffer, o)
     o = at + view.getUint32(o + 4, true)

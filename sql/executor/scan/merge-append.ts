@@ -63,7 +63,7 @@ function* refill(input: Input, addKeys: (batch: RowBatch) => void): Generator<Pa
 function enqueue(queue: Input[], input: Input, order: RowOrder): void {
   const row = input.batch[input.at]!
   let at = queue.length
-  for (let low = 0; low < at; ) {
+  for (let low = 0; low < at;) {
     const middle = (low + at) >> 1
     const other = queue[middle]!
     if ((order(other.batch[other.at]!, row) || other.number - input.number) > 0) low = middle + 1

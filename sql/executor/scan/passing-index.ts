@@ -151,7 +151,7 @@ export function passingIndex(sought: Sought, rows: Span, loopOf: LoopOf): Passin
     const entries = (state.entries ??= new Entries())
     const scanner = x.txn.scan({ from: state.from, to: rows.to }, { ahead: false })
     try {
-      for (let want = FIRST_FETCHED; affords(state, 0); ) {
+      for (let want = FIRST_FETCHED; affords(state, 0);) {
         const page = scanner.next(want)
         if (page === undefined) {
           entries.chain()

@@ -63,7 +63,7 @@ function* looped<S>(
   const feed = bind(x)
   const pages = source.pages(x, countOnly)
   try {
-    for (let want = isLong ? 1 : source.index === undefined ? UNTIMED_ROWS : FIRST_ROWS; ; ) {
+    for (let want = isLong ? 1 : source.index === undefined ? UNTIMED_ROWS : FIRST_ROWS; ;) {
       const page = pages.next(countOnly ? COUNTED_ROWS : want)
       if (page === undefined) return
       if (page instanceof Pause) {

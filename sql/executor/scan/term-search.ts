@@ -42,7 +42,7 @@ export const LOOSE: Part<string> = {
   checkCost: 4,
   addRows({ buffer, bytes, count }, rows, _, prefixLength) {
     const view = viewOf(buffer)
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const from = o + PAGE_HEADER_BYTES
       const at = from + view.getUint32(o, true)
       o = at + view.getUint32(o + 4, true)

@@ -14,7 +14,7 @@ export function* mergedRows(
   wanted = Number.POSITIVE_INFINITY,
 ): Steps {
   const merged = runs.mergedWith(readerOf(last))
-  for (let left = wanted; left > 0; ) {
+  for (let left = wanted; left > 0;) {
     const batch = merged.next()
     if (batch === undefined) return
     if (batch.length > left) batch.length = left

@@ -96,7 +96,7 @@ function* chained(...parts: Iterable<Step>[]): Steps {
 /** Enough to decide on, and no more than memory allows. The steps go on behind them. */
 function* firstRows(steps: Steps, x: Execution): Stretches<{ readonly rows: RowBatch; readonly areFew: boolean }> {
   const rows: RowBatch = []
-  for (let bytes = 0, own = 0; rows.length < ROWS_MIN && (bytes <= x.workMemBytes || rows.length <= BATCH_ROWS); ) {
+  for (let bytes = 0, own = 0; rows.length < ROWS_MIN && (bytes <= x.workMemBytes || rows.length <= BATCH_ROWS);) {
     const step = steps.next().value as Step | undefined
     if (step === undefined) return { rows, areFew: true }
     if (step instanceof Pause) yield step
@@ -222,7 +222,7 @@ class Records implements Block {
     const order = yield* orderOfNumbers(this.#keysOf(ids, key), x)
     rearrange(ids, order)
     if (key + 1 === this.#layout.keyCount) return
-    for (let from = 0, looked = 0; from < ids.length; ) {
+    for (let from = 0, looked = 0; from < ids.length;) {
       const to = this.#endOfTies(ids, from, key)
       if (to - from >= RADIX_MIN) yield* this.#sortMany(ids.subarray(from, to), key + 1, x)
       else this.#sortFew(ids, from, to, key + 1)

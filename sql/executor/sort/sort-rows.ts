@@ -280,7 +280,7 @@ function* sortTies(
   x: Slices,
 ): Stretches<void> {
   let work = 0
-  for (let from = 0; from < ids.length; ) {
+  for (let from = 0; from < ids.length;) {
     const value = doubles[ids[from]!]!
     let to = from + 1
     while (to < ids.length && Object.is(doubles[ids[to]!]!, value)) to++

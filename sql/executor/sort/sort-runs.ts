@@ -85,7 +85,7 @@ export class Runs {
 export function moveBack<H>(heads: H[], compare: (a: H, b: H) => number): void {
   const head = heads[0]!
   let low = 2
-  for (let high = heads.length; low < high; ) {
+  for (let high = heads.length; low < high;) {
     const middle = (low + high) >>> 1
     if (compare(head, heads[middle]!) > 0) low = middle + 1
     else high = middle

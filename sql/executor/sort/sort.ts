@@ -80,7 +80,7 @@ export function compileSort(plan: SortPlan, env: CompileEnv): Operator {
     const input = { isOver: false }
     note(x, 'incremental')
     try {
-      for (let given = 0; !input.isOver && given < wanted; ) {
+      for (let given = 0; !input.isOver && given < wanted;) {
         for (const step of sortAll(nextTies(pieces, input), plain, restOrder, env.catalog, x, () => undefined)) {
           if (!(step instanceof Pause)) given += step.length
           yield step

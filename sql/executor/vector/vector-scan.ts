@@ -183,7 +183,7 @@ function* leftOut(site: Site, x: Execution, tenant: Key | undefined): Generator<
   try {
     for (let page = scanner.next(BATCH_ROWS); page !== undefined; page = scanner.next(BATCH_ROWS)) {
       const { buffer, bytes } = page
-      for (let o = 0; o < bytes; ) {
+      for (let o = 0; o < bytes;) {
         const at = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
         rows.addKey((rowPrefix + buffer.latin1Slice(o + PAGE_HEADER_BYTES + prefix.length, at)) as Key)
         o = at + buffer.readUInt32LE(o + 4)
@@ -291,7 +291,7 @@ function* searched(
         if (down > (depth / expected) * TOO_DEEP) scarce = (run.given.size + goal) / down
         return scarce !== undefined
       }
-      for (let at = 0; at < keys.length; ) {
+      for (let at = 0; at < keys.length;) {
         // Within the first answer nothing that is still to come is nearer.
         const inOrder = answers === 0 && !isRough && distances[at]! >= reached && scarce === undefined
         if (inOrder && found.count >= goal && !isTie(distances, at) && !isScarce()) {

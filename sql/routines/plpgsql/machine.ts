@@ -283,7 +283,7 @@ function* giveWay(frame: Frame): Generator<Pause, void, undefined> {
 function advance(frame: Frame): Stop {
   const { instructions } = frame.code
   try {
-    for (let at = frame.at; ; ) {
+    for (let at = frame.at; ;) {
       if (at === END) {
         leaveBlocks(frame, frame.active.length)
         return undefined

@@ -410,7 +410,7 @@ export const commandOf = (tag: string): string =>
     .toUpperCase()
 
 export function* ownWork<T>(session: Backend, promise: Promise<T>): Generator<Pause, T, undefined> {
-  for (const steps = waitFor(session, promise); ; ) {
+  for (const steps = waitFor(session, promise); ;) {
     const { value, done } = steps.next()
     if (done) return value
     yield new OwnWork(value.promise)

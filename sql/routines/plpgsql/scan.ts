@@ -93,7 +93,7 @@ function wholeString(text: string, first: RegExpExecArray): { readonly value: st
   const rest = isEscaped ? ESCAPED_REST : PLAIN_STRING
   let value = ''
   let end = first.index
-  for (let part: RegExpExecArray | null = first; part !== null; ) {
+  for (let part: RegExpExecArray | null = first; part !== null;) {
     value += isEscaped ? unescaped(part[1]!) : part[1]!.replaceAll("''", "'")
     CONTINUATION.lastIndex = end = part.index + part[0].length
     if (!CONTINUATION.test(text)) break

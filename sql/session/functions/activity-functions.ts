@@ -239,7 +239,7 @@ const LOOK_MS = 10
 /** By then its locks are free and its temporary objects dropped. */
 async function untilGone(session: Backend, pid: number, timeoutMs: number): Promise<boolean> {
   const { server, queryStart } = session
-  for (const end = performance.now() + timeoutMs; performance.now() < end; ) {
+  for (const end = performance.now() + timeoutMs; performance.now() < end;) {
     await new Promise((resolve) => setTimeout(resolve, LOOK_MS))
     const others = (await server.cluster?.sessionsElsewhere()) ?? []
     if (!server.backends.has(pid) && !others.some((each) => each.pid === pid)) return true

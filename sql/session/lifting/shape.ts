@@ -45,7 +45,7 @@ export function shapeOf(sql: string): Shape | undefined {
   let from = 0
   /** The last character of the token before. */
   let last = 0
-  for (let i = 0; i < length; ) {
+  for (let i = 0; i < length;) {
     const start = i
     const c = sql.charCodeAt(i++)
     if (c <= SPACE) {

@@ -9,13 +9,7 @@ import { TRIGRAM_PARAMETERS } from './trigram.ts'
 import { VECTOR_PARAMETERS } from './vector.ts'
 
 export type SettingContext =
-  | 'internal'
-  | 'postmaster'
-  | 'sighup'
-  | 'superuser-backend'
-  | 'backend'
-  | 'superuser'
-  | 'user'
+  'internal' | 'postmaster' | 'sighup' | 'superuser-backend' | 'backend' | 'superuser' | 'user'
 export interface SettingDefinition {
   readonly name: string
   readonly type: 'bool' | 'integer' | 'real' | 'string' | 'enum'

@@ -19,7 +19,7 @@ export function addChecksums(file: ParquetWriter, bytes: ByteWriter): void {
     const own = chunk.meta_data!
     const end = reader.offset + Number(own.total_compressed_size)
     chunk.file_offset = BigInt(bytes.offset)
-    for (let dataPages = 0; reader.offset < end; ) {
+    for (let dataPages = 0; reader.offset < end;) {
       const header = parquetHeader(reader)
       const page = written.subarray(reader.offset, reader.offset + header.compressed_page_size)
       reader.offset += page.length

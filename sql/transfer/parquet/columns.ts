@@ -5,11 +5,12 @@
 
 import { gunzipSync } from 'node:zlib'
 import type { AsyncBuffer, CompressionCodec, Compressors, DecodedArray, RowGroup, SchemaTree } from 'hyparquet'
-import { assembleNested } from 'hyparquet/src/assemble.js'
+import { assembleColumn } from 'hyparquet/src/assemble.js'
 import { readPage } from 'hyparquet/src/column.js'
 import { convert, DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
+import { isFlatColumn } from 'hyparquet/src/schema.js'
 import { readVarInt } from 'hyparquet/src/thrift.js'
-import type { ColumnDecoder } from 'hyparquet/src/types.js'
+import type { AsyncPages, ColumnDecoder, Levels, PageResult } from 'hyparquet/src/types.js'
 import { flatten } from 'hyparquet/src/utils.js'
 import { compressors } from 'hyparquet-compressors'
 import { PARSERS } from './nested.ts'
@@ -43,7 +44,7 @@ export async function columnValues(
   writer: string | undefined,
 ): Promise<DecodedArray> {
   const rows = Number(group.num_rows)
-  const values = new Map<string, DecodedArray>()
+  const leaves = new Map<string, AsyncPages>()
   for (const [place, schemaPath] of paths.entries()) {
     if (schemaPath[1] !== column) continue
     const { element, path } = schemaPath.at(-1)!
@@ -56,24 +57,41 @@ export async function columnValues(
     const decoder = { pathInSchema: path, type, element, schemaPath, codec, parsers, compressors: once, utf8: false }
     const { nulls, pages } = checkPages(bytes, chunk, decoder, rows)
     checkNullCount(nulls, chunk, decoder, writer)
-    values.set(path.join('.'), decoded(pages, decoder))
+    leaves.set(path.join('.'), decoded(pages, decoder))
   }
-  assembleNested(values, column, parsers)
-  const whole = values.get(column.element.name)
-  if (whole?.length !== rows) throw new Error('values are missing')
+  const flat = paths.some((path) => path[1] === column && isFlatColumn(path))
+    ? leaves.get(column.element.name)
+    : undefined
+  const whole = flat === undefined ? assembleColumn(column, leaves, parsers, 0, rows) : flatten(flat.data)
+  if (whole.length !== rows) throw new Error('values are missing')
   return whole
 }
 
-function decoded(pages: Checked['pages'], decoder: ColumnDecoder): DecodedArray {
-  const parts: DecodedArray[] = []
+/** Of a flat column its rows; of another's leaf the values that are not NULL, and the levels that say where they belong. */
+function decoded(pages: Checked['pages'], decoder: ColumnDecoder): AsyncPages {
+  const parts: PageResult[] = []
   let dictionary: DecodedArray | undefined
   for (const { header, page } of pages) {
-    // A list may go on from one page to the next: then the last part grows.
-    const data = readPage(readerOf(page), header, decoder, dictionary, parts.at(-1), 0).data!
-    if (header.type === 'DICTIONARY_PAGE') dictionary = convert(data, decoder)
-    else if (data !== parts.at(-1) && data.length > 0) parts.push(data)
+    const part = readPage(readerOf(page), header, decoder, dictionary, 0)
+    if (header.type === 'DICTIONARY_PAGE') dictionary = convert(part.data!, decoder)
+    else parts.push(part)
   }
-  return flatten(parts)
+  return {
+    skipped: 0,
+    data: parts.map(({ data }) => data!).filter(({ length }) => length > 0),
+    definitionLevels: joined(parts.flatMap((part) => part.definitionLevels ?? [])),
+    repetitionLevels: joined(parts.flatMap((part) => part.repetitionLevels ?? [])),
+  }
+}
+
+function joined(pages: readonly Levels[]): Levels {
+  const levels = new Uint32Array(pages.reduce((sum, { length }) => sum + length, 0))
+  let at = 0
+  for (const page of pages) {
+    levels.set(page, at)
+    at += page.length
+  }
+  return levels
 }
 
 /** For one chunk, whose pages are gone through twice. */

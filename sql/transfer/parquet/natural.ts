@@ -5,6 +5,7 @@
  *     MAP, structs and lists of lists → json
  */
 import type { LogicalType, SchemaElement, SchemaTree } from 'hyparquet'
+import { isListLike } from 'hyparquet/src/schema.js'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { DATE_END, DATE_MIN, MICROS_PER_DAY } from '../../types/datetime/calendar.ts'
 import { checkTimestamp, outOfRange } from '../../types/datetime/convert.ts'
@@ -13,7 +14,7 @@ import { OID } from '../../types/oids.ts'
 import { decodeUtf8 } from '../../types/text/chars.ts'
 import { type Int64, Interval, Numeric, type Value } from '../../types/value.ts'
 import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS, unscaled, unsigned32 } from './forms.ts'
-import { jsonOf, rawLeavesOf } from './nested.ts'
+import { elementsIn, jsonOf, rawLeavesOf } from './nested.ts'
 
 /** `value` takes what lies in the file, never NULL; of a list, each element. */
 export interface Natural {
@@ -79,17 +80,16 @@ export function naturalOf(column: SchemaTree): {
       leaves: [element],
     }
   }
-  const inner = element.converted_type === 'LIST' && children.length === 1 ? elementOf(children[0]!) : undefined
+  const inner = children.length === 1 && isListLike(column) ? elementOf(column) : undefined
   if (inner === undefined) return { natural: as(OID.json, (raw) => jsonOf(raw, column)), leaves: rawLeavesOf(column) }
   return { natural: { ...leafOf(inner), isList: true }, leaves: [inner] }
 }
 
 /** Of a list whose elements are plain values. */
-function elementOf({ element, children }: SchemaTree): SchemaElement | undefined {
-  if (element.repetition_type !== 'REPEATED' || children.length > 1) return undefined
-  const inner = children[0]
-  if (inner === undefined) return element
-  return inner.children.length === 0 && inner.element.repetition_type !== 'REPEATED' ? inner.element : undefined
+function elementOf(list: SchemaTree): SchemaElement | undefined {
+  const inner = elementsIn(list)
+  const isListAgain = inner !== list.children[0] && inner.element.repetition_type === 'REPEATED'
+  return inner.children.length === 0 && !isListAgain ? inner.element : undefined
 }
 
 function uuid(raw: Uint8Array): Value {

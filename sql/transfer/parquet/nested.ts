@@ -4,6 +4,7 @@
  */
 
 import type { ParquetParsers, SchemaElement, SchemaTree } from 'hyparquet'
+import { decimalScale } from 'hyparquet/src/convert.js'
 import { isListLike, isMapLike } from 'hyparquet/src/schema.js'
 import { notSupported } from '../../types/error.ts'
 import { INFINITE_DAYS, INFINITE_MICROS, isUnsigned32, unscaled, unsigned32 } from './forms.ts'
@@ -44,7 +45,8 @@ export const PARSERS: Partial<ParquetParsers> = {
   },
 }
 
-const isDecimal = (element: SchemaElement): boolean => element.converted_type === 'DECIMAL'
+const isDecimal = (element: SchemaElement): boolean =>
+  element.converted_type === 'DECIMAL' || element.logical_type?.type === 'DECIMAL'
 const isRaw = (element: SchemaElement): boolean => isDecimal(element) || isUnsigned32(element)
 /** Its values do not have the shape of its schema. */
 const isVariant = ({ element }: SchemaTree): boolean => element.logical_type?.type === 'VARIANT'
@@ -72,9 +74,11 @@ export function jsonOf(value: unknown, tree: SchemaTree | undefined): string {
 }
 
 /** A repeated field without a LIST around it describes its own elements. */
-function elementsIn(tree: SchemaTree): SchemaTree {
+export function elementsIn(tree: SchemaTree): SchemaTree {
   if (!isListLike(tree)) return tree
   const repeated = tree.children[0]!
+  // By these names Avro and Thrift say that a struct of one field is the element, not a wrapper round it.
+  if (['array', `${tree.element.name}_tuple`].includes(repeated.element.name)) return repeated
   return repeated.children[0] ?? repeated
 }
 
@@ -101,7 +105,7 @@ function keyOf(name: string, element: SchemaElement): string {
 function numberOf(raw: Uint8Array | number | bigint, element: SchemaElement): string {
   const number = unscaled(raw)
   if (!isDecimal(element)) return String(unsigned32(number))
-  const { scale = 0 } = element
+  const scale = decimalScale(element)
   const digits = String(number < 0n ? -number : number).padStart(scale + 1, '0')
   const point = digits.length - scale
   return `${number < 0n ? '-' : ''}${digits.slice(0, point)}${`.${digits.slice(point)}`.replace(/\.?0*$/, '')}`

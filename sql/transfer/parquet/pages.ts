@@ -152,7 +152,7 @@ function countInRuns(reader: DataReader, width: number, count: number, highest: 
   demand(width <= 32, outOfRange)
   const limit = 2 ** width
   let found = 0
-  for (let left = count; left > 0; ) {
+  for (let left = count; left > 0;) {
     demand(reader.offset < reader.view.byteLength, MISSING)
     const head = readVarInt(reader)
     const length = head >>> 1

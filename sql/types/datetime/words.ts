@@ -43,9 +43,7 @@ export type DateWord =
 
 /** What a word means within an interval. */
 export type IntervalWord =
-  | { readonly kind: 'unit'; readonly value: Unit }
-  | { readonly kind: 'ago' }
-  | { readonly kind: 'ignored' }
+  { readonly kind: 'unit'; readonly value: Unit } | { readonly kind: 'ago' } | { readonly kind: 'ignored' }
 
 const TOKEN_LENGTH = 10
 

@@ -18,17 +18,7 @@ import { type ArrayValue, type Jsonb, type JsonNode, Numeric, type RecordValue, 
 import { inKeyOrder, integerNode, jsonb, parseTree, quoteJson } from './node.ts'
 
 type Kind =
-  | 'boolean'
-  | 'integer'
-  | 'number'
-  | 'date'
-  | 'timestamp'
-  | 'json'
-  | 'jsonb'
-  | 'array'
-  | 'row'
-  | 'cast'
-  | 'text'
+  'boolean' | 'integer' | 'number' | 'date' | 'timestamp' | 'json' | 'jsonb' | 'array' | 'row' | 'cast' | 'text'
 
 const KINDS: ReadonlyMap<number, Kind> = new Map<number, Kind>([
   [OID.bool, 'boolean'],

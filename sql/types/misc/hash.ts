@@ -82,9 +82,7 @@ const wide = (): Int64 => int8Wrapped((BigInt(b >>> 0) << 32n) | BigInt(c >>> 0)
 
 /** A value as what is hashed: a 32-bit word, or bytes; a plain result where PostgreSQL hashes nothing. */
 export type Hashed =
-  | { readonly word: number }
-  | { readonly bytes: Uint8Array; readonly xor?: number }
-  | { readonly special: bigint }
+  { readonly word: number } | { readonly bytes: Uint8Array; readonly xor?: number } | { readonly special: bigint }
 
 /** The hash of one value by 32 bits, and by 64 with a seed: what `pair` makes functions of. */
 export const hash32 = (of: (value: never) => Hashed, value: Value): number => {

@@ -91,7 +91,7 @@ export function float8ToText(n: number, extraDigits: number): string {
     const named = special(n)
     if (named !== undefined) return named
     let decimal = fromExponential(size.toExponential())
-    for (let p = decimal.digits.length; size >= TWO_53 && p < 17 && isBorder(decimal, size); ) {
+    for (let p = decimal.digits.length; size >= TWO_53 && p < 17 && isBorder(decimal, size);) {
       const longer = size.toExponential(p++)
       if (Number(longer) === size) decimal = fromExponential(longer)
     }

@@ -270,7 +270,7 @@ function powerBySquaring(a: Numeric, exponent: number, scale: number, weight: nu
   let [base, baseShift] = cut((n.abs(a.digits) << raised) / n.pow10(a.scale), -raised)
   let result = 1n
   let shift = 0n
-  for (let rest = size; ; ) {
+  for (let rest = size; ;) {
     if (rest % 2 === 1) [result, shift] = cut(result * base, shift + baseShift)
     rest = Math.floor(rest / 2)
     if (rest === 0) break

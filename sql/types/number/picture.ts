@@ -102,7 +102,7 @@ const wrong = (message: string, detail?: string) => sqlError('42601', message, d
 function nodesOf(text: string): Node[] {
   const nodes: Node[] = []
   const characters = [...text]
-  for (let i = 0; i < characters.length; ) {
+  for (let i = 0; i < characters.length;) {
     passNode()
     const rest = characters.slice(i, i + 4).join('')
     const word = WORDS.find(([w]) => rest.startsWith(w))

@@ -92,7 +92,7 @@ export const overlapsMultirange = (subtype: Subtype, a: MultirangeValue, b: Mult
 /** Both walked once, side by side. */
 export function intersectMultiranges(subtype: Subtype, a: MultirangeValue, b: MultirangeValue): MultirangeValue {
   const shared: RangeValue[] = []
-  for (let i = 0, j = 0; i < a.ranges.length && j < b.ranges.length; ) {
+  for (let i = 0, j = 0; i < a.ranges.length && j < b.ranges.length;) {
     const [x, y] = [a.ranges[i]!, b.ranges[j]!]
     const both = intersection(subtype, x, y)
     if (!both.isEmpty) shared.push(both)

@@ -135,7 +135,7 @@ function* constantsIn(sql: string, isStandard: boolean): Generator<Constant> {
 function constantAt(sql: string, from: number, prefix: string, escapes: boolean): Constant {
   let escaped: string | undefined
   let hasEscapedQuote = false
-  for (let at = from + 1; ; ) {
+  for (let at = from + 1; ;) {
     const found = next(escapes ? QUOTE_OR_BACKSLASH : QUOTE, sql, at)
     if (found === null) return { prefix, from, to: sql.length, escaped, hasEscapedQuote }
     const following = sql[found.index + 1] ?? ''
@@ -155,7 +155,7 @@ function constantAt(sql: string, from: number, prefix: string, escapes: boolean)
 /** Comments nest. */
 function behindComment(sql: string, inside: number): number {
   let at = inside
-  for (let depth = 1; depth > 0; ) {
+  for (let depth = 1; depth > 0;) {
     const edge = next(COMMENT_EDGE, sql, at)
     if (edge === null) return sql.length
     depth += edge[0] === '/*' ? 1 : -1

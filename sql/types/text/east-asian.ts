@@ -98,7 +98,8 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
     codes: [[0xa1a1, 0xf7fe]],
     without: [
       [0xa2a1, 0xa2aa],
-      [0xa6e0, 0xa6f5],
+      [0xa2e3, 0xa2e3],
+      [0xa6d9, 0xa6f5],
       [0xa8bb, 0xa8c0],
     ],
     others: [
@@ -110,7 +111,18 @@ const DESCRIPTIONS: Readonly<Record<string, Description>> = {
     label: 'gbk',
     length: () => 2,
     isValid: isAnyPair,
-    codes: [[0x8140, 0xfefe]],
+    codes: [[0x8140, 0xfe4f]],
+    // The platform reads it as GB18030, which has more.
+    without: [
+      [0xa2e3, 0xa2e3],
+      [0xa3a0, 0xa3a0],
+      [0xa6d9, 0xa6df],
+      [0xa6ec, 0xa6ed],
+      [0xa6f3, 0xa6f3],
+      [0xa8bc, 0xa8bc],
+      [0xa8bf, 0xa8bf],
+      [0xa989, 0xa995],
+    ],
     written: { '€': 0x80 },
   },
   EUC_KR: {

@@ -76,6 +76,7 @@ const LABELS: Readonly<Record<string, string>> = {
   LATIN7: 'iso-8859-13',
   LATIN8: 'iso-8859-14',
   LATIN9: 'iso-8859-15',
+  LATIN10: 'iso-8859-16',
   ISO_8859_5: 'iso-8859-5',
   ISO_8859_6: 'iso-8859-6',
   ISO_8859_7: 'iso-8859-7',
@@ -86,6 +87,7 @@ const LABELS: Readonly<Record<string, string>> = {
   WIN874: 'windows-874',
   WIN1250: 'windows-1250',
   WIN1251: 'windows-1251',
+  WIN1252: 'windows-1252',
   WIN1253: 'windows-1253',
   WIN1254: 'windows-1254',
   WIN1255: 'windows-1255',
@@ -94,12 +96,8 @@ const LABELS: Readonly<Record<string, string>> = {
   WIN1258: 'windows-1258',
 }
 
-/** 0x80 to 0x9f of windows-1252, which the platform decodes as Latin 1; ? where there is none. */
-const WIN1252 = '€?‚ƒ„…†‡ˆ‰Š‹Œ?Ž??‘’“”•–—˜™š›œ?žŸ'
-
 /** Sets of one byte a character, other than ASCII. */
-export const isSingleByte = (name: string): boolean =>
-  name in LABELS || name === 'LATIN1' || name === 'LATIN5' || name === 'LATIN10' || name === 'WIN1252'
+export const isSingleByte = (name: string): boolean => name in LABELS || name === 'LATIN1' || name === 'LATIN5'
 
 /** Those that clients and COPY may use, beside UTF8 and SQL_ASCII. */
 export const isConverted = (name: string): boolean => isSingleByte(name) || isEastAsian(name)
@@ -108,19 +106,12 @@ const CLIENT_ONLY: ReadonlySet<string> = new Set(['SJIS', 'BIG5', 'GBK', 'UHC'])
 /** A later byte of a character may look like ASCII, so a client that escapes byte by byte goes wrong. */
 export const hidesAscii = (name: string): boolean => CLIENT_ONLY.has(name)
 
-/** Where LATIN5 is not LATIN1. The platform decodes it as windows-1254, which has more. */
-const LATIN5: Readonly<Record<number, string>> = {
-  208: 'Ğ',
-  221: 'İ',
-  222: 'Ş',
-  240: 'ğ',
-  253: 'ı',
-  254: 'ş',
+/** Where a set is not the platform's; U+FFFD: it has no such character. LATIN5 is LATIN1 but for these. */
+const OTHERS: Readonly<Record<string, Readonly<Record<number, string>>>> = {
+  LATIN5: { 208: 'Ğ', 221: 'İ', 222: 'Ş', 240: 'ğ', 253: 'ı', 254: 'ş' },
+  KOI8U: { 174: '╝', 190: '╬' },
+  WIN1255: { 202: '\ufffd' },
 }
-
-/** From 0xa0 on. Node has no decoder for it. */
-const LATIN10 =
-  '\xa0ĄąŁ€„Š\xa7š©Ș«Ź\xadźŻ°±ČłŽ”¶·žčș»ŒœŸżÀÁÂĂÄĆÆÇÈÉÊËÌÍÎÏĐŃÒÓÔŐÖŚŰÙÚÛÜĘȚßàáâăäćæçèéêëìíîïđńòóôőöśűùúûüęțÿ'
 
 interface SingleByteSet {
   readonly toText: readonly (string | undefined)[]
@@ -135,14 +126,10 @@ function singleByteSet(name: string): SingleByteSet {
   if (!isSingleByte(name)) throw notSupported(`conversion of encoding "${name}"`)
   const decoder = label === undefined ? undefined : new TextDecoder(label)
   const toText = Array.from({ length: 256 }, (_, byte) => {
-    // ICU's IBM866 swaps three control characters.
-    if (byte < 0x80) return String.fromCharCode(byte)
-    if (name === 'LATIN10' && byte >= 0xa0) return LATIN10[byte - 0xa0]
-    if (name === 'WIN1252' && byte >= 0x80 && byte < 0xa0)
-      return WIN1252[byte - 0x80] === '?' ? undefined : WIN1252[byte - 0x80]
-    if (name === 'LATIN5' && LATIN5[byte] !== undefined) return LATIN5[byte]
-    const c = decoder === undefined ? String.fromCharCode(byte) : decoder.decode(Uint8Array.of(byte))
-    return c === '\ufffd' ? undefined : c
+    const c = OTHERS[name]?.[byte] ?? decoder?.decode(Uint8Array.of(byte)) ?? String.fromCharCode(byte)
+    // The web fills the gaps of Windows' sets with control characters.
+    const isGap = name.startsWith('WIN') && c >= '\x80' && c < '\xa0'
+    return isGap || c === '\ufffd' ? undefined : c
   })
   const toByte = new Map<string, number>()
   for (const [byte, c] of toText.entries()) if (c !== undefined) toByte.set(c, byte)
@@ -200,7 +187,7 @@ function decodeEastAsian(bytes: Uint8Array, name: string, set: EastAsianSet): st
   const out = new Uint16Array(bytes.length)
   let units = 0
   let unknown: number | undefined
-  for (let at = 0; at < bytes.length; ) {
+  for (let at = 0; at < bytes.length;) {
     passNode()
     const first = bytes[at]!
     const end = at + (first < 0x80 ? 1 : set.length(first))

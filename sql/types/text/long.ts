@@ -22,7 +22,7 @@ export const PIECE = 8192
 export function mapPieces(s: string, f: (piece: string) => string, max = TEXT_MAX): string {
   if (s.length <= PIECE) return f(s)
   const out = new Pieces(max)
-  for (let at = 0; at < s.length; ) {
+  for (let at = 0; at < s.length;) {
     const end = pieceEnd(s, at)
     out.add(f(s.slice(at, end)))
     at = end
@@ -40,7 +40,7 @@ export const STRETCH = 1 << 20
 
 /** `f` of one stretch of a long text after the other; none ends inside a pair. */
 export function forStretches(s: string, f: (stretch: string) => void): void {
-  for (let at = 0; at < s.length; ) {
+  for (let at = 0; at < s.length;) {
     const end = at + STRETCH
     const stretch = s.slice(at, (s.charCodeAt(end - 1) & 0xfc00) === 0xd800 ? end - 1 : end)
     f(stretch)
@@ -111,7 +111,7 @@ export class Pieces {
 /** The text backwards, by characters. */
 export function reversed(s: string): string {
   const some: string[] = []
-  for (let end = s.length; end > 0; ) {
+  for (let end = s.length; end > 0;) {
     let from = Math.max(0, end - UNITS)
     if (from > 0 && (s.charCodeAt(from) & 0xfc00) === 0xdc00 && (s.charCodeAt(from - 1) & 0xfc00) === 0xd800) from--
     some.push(reversedUnits(s, from, end))

@@ -35,14 +35,7 @@ export type Token =
   | { readonly kind: 'named'; readonly mark: '.' | '=' | ':'; readonly name: string }
 
 export type Border =
-  | 'text begins'
-  | 'text ends'
-  | 'line begins'
-  | 'line ends'
-  | 'word begins'
-  | 'word ends'
-  | 'word edge'
-  | 'no word edge'
+  'text begins' | 'text ends' | 'line begins' | 'line ends' | 'word begins' | 'word ends' | 'word edge' | 'no word edge'
 
 export const invalid = (what: string): SqlError => sqlError('2201B', `invalid regular expression: ${what}`)
 

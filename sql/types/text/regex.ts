@@ -70,7 +70,7 @@ export function* matches(re: Regex, s: string, from: number): Generator<Match> {
   if (from > s.length) return
   const search = re.search(s)
   let found = 0
-  for (let at = from; at <= s.length; ) {
+  for (let at = from; at <= s.length;) {
     if ((++found & 255) === 0) lookUp()
     const match = search.find(at)
     if (match === undefined) return

@@ -151,7 +151,7 @@ function fieldsOf(s: string, separator: string): string[] {
   // A longer separator may overlap with itself: where the text can be cut is only known from its beginning.
   if (s.length <= STRETCH || separator.length > 1) return s.split(separator, ITEMS_MAX + 1)
   const fields: string[] = []
-  for (let from = 0; from <= s.length && fields.length <= ITEMS_MAX; ) {
+  for (let from = 0; from <= s.length && fields.length <= ITEMS_MAX;) {
     const next = findText(s, separator, from + STRETCH)
     const to = next < 0 ? s.length : next
     for (const field of s.slice(from, to).split(separator)) fields.push(field)

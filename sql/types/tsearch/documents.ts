@@ -129,7 +129,7 @@ function meaningOf(
     parsed.add(text)
     let draft: Draft | undefined
     let position = 0
-    for (let i = 0; i < parsed.words.length; ) {
+    for (let i = 0; i < parsed.words.length;) {
       const here = parsed.words[i]!.position
       for (; position > 0 && position + 1 < here; position++) draft = link(draft, { kind: 'stop' })
       position = here

@@ -346,7 +346,7 @@ class Headline {
   #chooseFragments(): void {
     const fragments: (Stretch & { words: number; interesting: number })[] = []
     for (const cover of this.#covers())
-      for (let start = cover.start; start <= cover.end; ) {
+      for (let start = cover.start; start <= cover.end;) {
         const fragment = this.#fragment(cover, start)
         fragments.push(fragment)
         start = fragment.end + 1

@@ -40,7 +40,7 @@ function testOf(node: TsQueryNode, depth: number): Test | undefined {
 
 /** Whether a lexeme, with its closing zero, begins with these bytes. */
 function holds(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
-  for (let at = start + 4; at < end; ) {
+  for (let at = start + 4; at < end;) {
     let same = 0
     while (same < wanted.length && bytes[at + same] === wanted[same]) same++
     if (same === wanted.length) return true

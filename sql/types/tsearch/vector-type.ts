@@ -34,7 +34,7 @@ export function makeVector(
   const sorted = [...words].sort((a, b) => compareText(a.text, b.text))
   const lexemes: string[] = []
   const positions: (readonly number[])[] = []
-  for (let i = 0; i < sorted.length; ) {
+  for (let i = 0; i < sorted.length;) {
     const { text } = sorted[i]!
     const codes = [...sorted[i]!.positions]
     for (i++; i < sorted.length && sorted[i]!.text === text; i++)

@@ -51,7 +51,7 @@ const SHORT_MAX = 1 << 16
 function checkRoom(xml: string): void {
   if (xml.length <= SHORT_MAX) return
   let nodes = 0
-  for (const starts = /<|=["']/g; starts.test(xml); ) nodes++
+  for (const starts = /<|=["']/g; starts.test(xml);) nodes++
   checkHeap(nodes * NODE_BYTES)
 }
 

@@ -89,7 +89,7 @@ class CellsSearch implements VectorSearch {
     if (this.#coming.length === 0) return undefined
     const isFirst = this.#entriesRead === 0
     let hits = this.#more().sort(byDistance)
-    for (let isEnough = !isFirst; this.#aim !== undefined && !isEnough && this.#coming.length > 0; ) {
+    for (let isEnough = !isFirst; this.#aim !== undefined && !isEnough && this.#coming.length > 0;) {
       const late = new Set(this.#more())
       hits = [...hits, ...late].sort(byDistance)
       const judged = Math.max(JUDGED, this.#aim.depth)

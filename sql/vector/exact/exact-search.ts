@@ -59,7 +59,7 @@ class EntryReader {
   #measure({ buffer, bytes }: Page): void {
     const { prefix, rowPrefix, element, dimensions, distance } = this.#spec
     const { keys, distances } = this
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const keyStart = o + PAGE_HEADER_BYTES
       const start = keyStart + buffer.readUInt32LE(o)
       o = start + buffer.readUInt32LE(o + 4)

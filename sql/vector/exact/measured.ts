@@ -20,7 +20,7 @@ export function distancesOf(
   const { buffer, bytes } = txn.getMany(names.map((name) => (prefix + name) as Key))
   const out = new Array<number | undefined>(names.length)
   let i = 0
-  for (let o = 0; o < bytes; ) {
+  for (let o = 0; o < bytes;) {
     const start = o + PAGE_HEADER_BYTES
     const valueAt = start + buffer.readUInt32LE(o)
     o = valueAt + buffer.readUInt32LE(o + 4)

@@ -87,7 +87,7 @@ export function* blocksOf(
   }
   const { bytes } = views()
   const upper = bytes.slice(layout.upper, layout.upper + upperUsed)
-  for (let at = 0; at < upper.length; ) {
+  for (let at = 0; at < upper.length;) {
     const isLinked = at < upperLinked
     const level = upper[at]!
     at += 2
@@ -180,7 +180,7 @@ function headOf(content: Uint8Array): Written & { readonly version: number; read
 
 function checkUpper(upper: Uint8Array, m: number, slots: number): void {
   const stride = listBytes(m)
-  for (let at = 0; at < upper.length; ) {
+  for (let at = 0; at < upper.length;) {
     const level = upper[at]!
     at += 2
     for (let layer = 0; layer < level; layer++, at += stride) {

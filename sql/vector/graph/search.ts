@@ -364,7 +364,7 @@ export class ExactSearch {
     resident.ask(this.#query, this.#wanted(slots.length))
     kernel.begin_exact(context.at)
     const listAt = resident.word(CONTEXT.listAt)
-    for (let found = 0; ; ) {
+    for (let found = 0; ;) {
       for (let i = 0; i < slots.length; i += slice) {
         if (i > 0) {
           yield

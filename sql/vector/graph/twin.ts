@@ -175,7 +175,7 @@ export function plainSearch(
   let best = near(header('entry') - 1)
   const top = upper(best.slot) === 0 ? 0 : bytes[upper(best.slot)]!
   for (let layer = top; layer > 1; layer--) {
-    for (let from: Slot | undefined; from !== best.slot; ) {
+    for (let from: Slot | undefined; from !== best.slot;) {
       from = best.slot
       for (const slot of links(from, layer)) {
         const next = near(slot)

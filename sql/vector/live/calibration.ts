@@ -200,7 +200,7 @@ async function measureShare(
   const twins: Asked[] = []
   const most = Math.min(linked / SLOTS_A_QUERY, EXACT_ELEMENTS / (linked * Math.max(1, graph.spec.dimensions)))
   const queries = Math.min(linked, Math.max(survey.queries.min, Math.min(survey.queries.max, Math.floor(most))))
-  for (let i = 0; i < queries * 2 && asked.length < queries; ) {
+  for (let i = 0; i < queries * 2 && asked.length < queries;) {
     const slots: Slot[] = []
     for (const end = Math.min(queries * 2, i + queries - asked.length); i < end; i++) {
       // Early and late ones alike: those that came first are found more easily.

@@ -95,7 +95,7 @@ export async function writeCheckpoint(file: string, checkpoint: Checkpoint, isOv
 
 /** A write may write less than it was given: what is left then says why. */
 async function writeAll(handle: FileHandle, bytes: Uint8Array): Promise<void> {
-  for (let at = 0; at < bytes.length; ) at += (await handle.write(bytes, at)).bytesWritten
+  for (let at = 0; at < bytes.length;) at += (await handle.write(bytes, at)).bytesWritten
 }
 
 function* blocksOf(checkpoint: Checkpoint): Generator<Uint8Array> {
@@ -187,7 +187,7 @@ async function* blocksIn(handle: FileHandle): AsyncGenerator<Block, undefined> {
 }
 
 async function readAll(handle: FileHandle, into: Buffer, from: number): Promise<void> {
-  for (let at = 0; at < into.length; ) {
+  for (let at = 0; at < into.length;) {
     const { bytesRead } = await handle.read(into, at, into.length - at, from + at)
     if (bytesRead === 0) throw new CheckpointDamage('it ends within a header')
     at += bytesRead

@@ -112,7 +112,7 @@ export class EntriesJudge implements Judge {
       for (let page = scanner.next(most); page !== undefined; page = scanner.next(most)) {
         const { buffer, bytes } = page
         let count = 0
-        for (let o = 0; o < bytes; ) {
+        for (let o = 0; o < bytes;) {
           const start = o + PAGE_HEADER_BYTES
           const valueAt = start + buffer.readUInt32LE(o)
           o = valueAt + buffer.readUInt32LE(o + 4)
@@ -170,7 +170,7 @@ export class EntriesJudge implements Judge {
   #read(names: readonly string[]): number {
     const { buffer, bytes } = this.#txn.getMany(names.map((name) => (this.#prefix + name) as Key))
     let count = 0
-    for (let o = 0; o < bytes; ) {
+    for (let o = 0; o < bytes;) {
       const valueAt = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
       o = valueAt + buffer.readUInt32LE(o + 4)
       this.#packed.set(this.#floats(buffer.subarray(valueAt, o - TRAILER_BYTES)), count++ * this.#spec.dimensions)

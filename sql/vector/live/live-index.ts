@@ -390,7 +390,7 @@ export class LiveIndex implements VectorIndex {
     try {
       for (let page = scanner.next(rows); page !== undefined; page = scanner.next(rows)) {
         const { buffer, bytes } = page
-        for (let o = 0; o < bytes; ) {
+        for (let o = 0; o < bytes;) {
           const start = o + PAGE_HEADER_BYTES
           const valueAt = start + buffer.readUInt32LE(o)
           o = valueAt + buffer.readUInt32LE(o + 4)

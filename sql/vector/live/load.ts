@@ -97,7 +97,7 @@ export class EntryLoader {
     const { graph } = this.#slots
     const begin = PAGE_HEADER_BYTES + prefix.length
     let found = 0
-    for (let o = 0; o < end; ) {
+    for (let o = 0; o < end;) {
       const start = o + begin
       const valueAt = o + PAGE_HEADER_BYTES + buffer.readUInt32LE(o)
       const at = buffer.readUInt32LE(o + 8) + buffer.readUInt32LE(o + 12) * 2 ** 32

@@ -98,7 +98,7 @@ export class Rebuild {
 
   async #follow(done: () => void): Promise<boolean> {
     const slices = new Slices()
-    for (let next = 0; next < this.#changes.length || this.#options.linking() !== undefined; ) {
+    for (let next = 0; next < this.#changes.length || this.#options.linking() !== undefined;) {
       while (next < this.#changes.length && !slices.isOver) this.#changes[next++]!()
       await this.#options.linking()
       await slices.next()

@@ -248,7 +248,7 @@ class FarEngine implements Engine, ScanHost {
   }
 
   changedSince(from: Key, to: Key, after: Timestamp): boolean {
-    for (let rest = from; rest < to; ) {
+    for (let rest = from; rest < to;) {
       const { losses } = this.whereabouts
       const [route] = this.whereabouts.routesIn({ from: rest, to })
       this.checkRouted({ from: rest, to })

@@ -125,7 +125,7 @@ export class KeptRange {
 /** The number of its first row that is not before the key. */
 function firstFrom({ rows, places }: Stretch, key: Key): number {
   let low = 0
-  for (let high = places.length; low < high; ) {
+  for (let high = places.length; low < high;) {
     const middle = (low + high) >> 1
     if (rowKey(rows, places[middle]!) < key) low = middle + 1
     else high = middle

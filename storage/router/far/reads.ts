@@ -206,7 +206,7 @@ function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead, room
   const [rowsMax, bytesMax] = manner.countOnly ? [Number.POSITIVE_INFINITY, COUNTED_BYTES] : [rows, room]
   const parts: Buffer[] = []
   try {
-    for (let count = 0, bytes = 0; ; ) {
+    for (let count = 0, bytes = 0; ;) {
       const page = scanner.next(Math.min(rowsMax - count, PAGE_ROWS))
       if (page === undefined) return { rows: Buffer.concat(parts), count }
       if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, page.bytes))

@@ -140,7 +140,7 @@ export const textOf = (vector: Float32Array): string => {
 /** For \copy: id, part, v. */
 export async function writeRows(file: string, { vectors, parts }: DataSet): Promise<void> {
   const out = createWriteStream(file)
-  for (let id = 0; id < vectors.length; ) {
+  for (let id = 0; id < vectors.length;) {
     let text = ''
     for (const end = Math.min(id + 1000, vectors.length); id < end; id++)
       text += `${id}\t${parts[id]}\t${textOf(vectors[id]!)}\n`

@@ -1,2 +1,0 @@
-export const LEADING_SPREAD: RegExp
-export function withSharedClasses(source: string): string
