@@ -36,8 +36,7 @@ export default defineConfig({
     env: {
       // Whatever cores the machine has; tests of more threads ask for them.
       ALOPEX_THREADS: '1',
-      // The flag is that of Node.js 20.
-      ...(!isLong && process.versions.v8.startsWith('11.') && { ALOPEX_TEST_OPTIMIZER_TICKS: '60' }),
+      ...(!isLong && { ALOPEX_TEST_OPTIMIZER_CALLS: '60000' }),
     },
     pool: 'forks',
     // Those that share a cluster take turns.

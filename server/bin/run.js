@@ -4,8 +4,7 @@
  *     the installed package   server/built/<entry>.cjs, made when the package was (packaging/prepare.js)
  *     a checkout              joined when it is first run after a change (packaging/join.js) and kept in node_modules/.cache
  *
- * Why not a loader: tsx keeps a worker thread, an esbuild process and a wrapper round every inner function (`keepNames`)
- * for the life of the process.
+ * Why not a loader: Node takes over a second to read the sources one by one and strip their types.
  */
 import { createRequire } from 'node:module'
 
@@ -20,8 +19,8 @@ const { builtScript, lastJoined, ROOT } = require('./script-file.cjs')
 const MAPS = process.env.ALOPEX_SOURCE_MAPS === '1'
 const HEAP_GROWTH_PERCENT = 100
 /** A test's server lives for seconds, and would spend half of its processor time on optimizing code that it hardly runs again. */
-const TICKS = process.env.ALOPEX_TEST_OPTIMIZER_TICKS
-const USUAL_TICKS = 3
+const CALLS = process.env.ALOPEX_TEST_OPTIMIZER_CALLS
+const USUAL_CALLS = 3000
 let hasStarted = false
 let unkept
 
@@ -36,7 +35,7 @@ export function collectLessOften() {
 
 function setFlags(areOwn) {
   setFlagsFromString(`--heap-growing-percent=${areOwn ? HEAP_GROWTH_PERCENT : 0}`)
-  if (TICKS !== undefined) setFlagsFromString(`--ticks-before-optimization=${areOwn ? TICKS : USUAL_TICKS}`)
+  if (CALLS !== undefined) setFlagsFromString(`--invocation-count-for-turbofan=${areOwn ? CALLS : USUAL_CALLS}`)
 }
 
 /** Runs `entry` (a source's path from the root) and gives its exports. */

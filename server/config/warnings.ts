@@ -135,7 +135,7 @@ export function warnOfSettings({ settings, settingOrigins }: Pick<Config, 'setti
 /** For the tests and benchmarks, and for builds. */
 const OTHER_VARIABLES = [
   'ALOPEX_UNSAFE_NO_SYNC',
-  'ALOPEX_TEST_OPTIMIZER_TICKS',
+  'ALOPEX_TEST_OPTIMIZER_CALLS',
   'ALOPEX_BUILD_VERBOSE',
   'ALOPEX_BENCH_FOLDER',
 ]

@@ -1,4 +1,4 @@
-/** Asks PostgreSQL what foreign-cases.ts leads to: `PGHOST=… tsx test/access/record-foreign.ts`. */
+/** Asks PostgreSQL what foreign-cases.ts leads to: `PGHOST=… node test/access/record-foreign.ts`. */
 import { writeFileSync } from 'node:fs'
 import pg from 'pg'
 import { ddlOf, STORIES } from './foreign-cases.ts'

@@ -152,7 +152,7 @@ export async function waitsBeside(
   client = new URL('waiting-client.ts', import.meta.url).pathname,
   say: (wait: Wait, ms: number) => void = () => {},
 ): Promise<Wait[]> {
-  const waiting = spawn(process.execPath, ['--import', 'tsx', client, server.host, String(server.port)], {
+  const waiting = spawn(process.execPath, [client, server.host, String(server.port)], {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   })
   const waits: Wait[] = []

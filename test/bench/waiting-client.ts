@@ -2,7 +2,7 @@
  * A session that asks `select 1` again and again and keeps how long the longest answer took. It is a process of its own:
  * what the measuring process does meanwhile (making texts of many megabytes, reading rows) delays nothing here.
  *
- *     node --import tsx waiting-client.ts HOST PORT       each message from the parent is answered with the longest wait, in
+ *     node waiting-client.ts HOST PORT       each message from the parent is answered with the longest wait, in
  *                                                         milliseconds, since the last one
  */
 import { DiscardClient } from '../support/discard-client.ts'

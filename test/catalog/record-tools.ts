@@ -1,6 +1,6 @@
 /**
  * Records PostgreSQL 15's answers to what tools ask of the catalogs, after tools.sql, into tools.txt:
- * npx tsx test/catalog/record-tools.ts <connection url of a superuser named postgres>. A database of its own is made and dropped.
+ * node test/catalog/record-tools.ts <connection url of a superuser named postgres>. A database of its own is made and dropped.
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -8,8 +8,7 @@ import pg from 'pg'
 import { toolQuestions } from './tools.ts'
 
 const url = process.argv[2]
-if (url === undefined)
-  throw new Error('usage: npx tsx test/catalog/record-tools.ts <connection url of a PostgreSQL 15>')
+if (url === undefined) throw new Error('usage: node test/catalog/record-tools.ts <connection url of a PostgreSQL 15>')
 const here = (file: string): string => fileURLToPath(new URL(file, import.meta.url))
 const admin = new pg.Client(url)
 await admin.connect()

@@ -1,5 +1,5 @@
 /**
- * Records PostgreSQL 15's answers into test/catalog/recorded.txt: npx tsx test/catalog/record.ts <connection url>.
+ * Records PostgreSQL 15's answers into test/catalog/recorded.txt: node test/catalog/record.ts <connection url>.
  * Everything happens in a schema of a database of its own, dropped at the end.
  */
 import { writeFileSync } from 'node:fs'
@@ -9,7 +9,7 @@ import { QUERIES, TABLES } from './queries.ts'
 
 const url = process.argv[2]
 if (url === undefined)
-  throw new Error('usage: npx tsx test/catalog/record.ts <connection url of a PostgreSQL 15 superuser>')
+  throw new Error('usage: node test/catalog/record.ts <connection url of a PostgreSQL 15 superuser>')
 const admin = new pg.Client(url)
 await admin.connect()
 await admin.query('drop database if exists catalog_record')

@@ -1,5 +1,5 @@
 /**
- * Sessions that end at any moment must not harm the server: `npx tsx test/check/abrupt.ts [SECONDS] [SEED]`. Each does one kind of work
+ * Sessions that end at any moment must not harm the server: `node test/check/abrupt.ts [SECONDS] [SEED]`. Each does one kind of work
  * again and again until it is reset, closed, terminated, cancelled or timed out.
  */
 import type { Socket } from 'node:net'

@@ -53,13 +53,7 @@ test('a saw that has warmed up is level, and one that climbs is not', () => {
 
 // Its rungs are those of library/ladder.test.ts and docs/topologies.test.ts.
 test.runIf(isLong)('the ladder, with a few writes on each rung', { timeout: LIMIT_MS }, async () => {
-  const { code, out, err } = await program(process.execPath, [
-    '--import',
-    'tsx',
-    join(import.meta.dirname, 'ladder.ts'),
-    '3',
-    '200',
-  ])
+  const { code, out, err } = await program(process.execPath, [join(import.meta.dirname, 'ladder.ts'), '3', '200'])
   expect(out, err).toMatch(/in a program again: .*; 0 faults\n$/s)
   expect(code).toBe(0)
 })

@@ -1,10 +1,10 @@
 /**
- * Faults on three nodes, as many as wanted: `npx tsx test/check/cycles.ts 1000`. It can be stopped at any time and goes on where it
+ * Faults on three nodes, as many as wanted: `node test/check/cycles.ts 1000`. It can be stopped at any time and goes on where it
  * was; what came of each cycle stands in a file, a line each.
  *
- *     npx tsx test/check/cycles.ts CYCLES [FILE] [FAULT]
- *     NETWORK=namespaces unshare --net npx tsx test/check/cycles.ts …     over the kernel's network instead of proxies
- *     MODE=cluster npx tsx test/check/cycles.ts …                         a distributed cluster, whose ranges split and merge
+ *     node test/check/cycles.ts CYCLES [FILE] [FAULT]
+ *     NETWORK=namespaces unshare --net node test/check/cycles.ts …     over the kernel's network instead of proxies
+ *     MODE=cluster node test/check/cycles.ts …                         a distributed cluster, whose ranges split and merge
  */
 
 import { appendFileSync, existsSync, readFileSync } from 'node:fs'

@@ -8,7 +8,7 @@
  * the books, and each backup, restored, with the books of its moment. A stop ends the nodes too, so memory and descriptors are judged
  * over the longest stretch without one.
  *
- *     npx tsx test/check/day.ts FOLDER single|replicated|distributed MINUTES [--from CHECKOUT] [--rate 40] [--sample 30]
+ *     node test/check/day.ts FOLDER single|replicated|distributed MINUTES [--from CHECKOUT] [--rate 40] [--sample 30]
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'

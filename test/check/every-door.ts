@@ -8,7 +8,7 @@
  *
  * Then every node, backup and snapshot, and the peer, is compared with the books. The seed chooses what happens; when, the machine does.
  *
- *     npx tsx test/check/every-door.ts single|replicated|distributed [SECONDS] [SEED]
+ *     node test/check/every-door.ts single|replicated|distributed [SECONDS] [SEED]
  */
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -1,4 +1,4 @@
-/** What clients of three nodes see while one of them is killed, stopped, cut off or full. More: `npx tsx test/check/cycles.ts 1000`. */
+/** What clients of three nodes see while one of them is killed, stopped, cut off or full. More: `node test/check/cycles.ts 1000`. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { Level } from '../../cluster-cli/check/list-append.ts'
 import { chance } from '../concurrency/random.ts'

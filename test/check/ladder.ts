@@ -6,7 +6,7 @@
  *
  * On each rung every node has the same checksums as the first, of rows, definitions and what they do, and agrees with the books.
  *
- *     npx tsx test/check/ladder.ts [WRITES] [PACE_MS]     so many of each client on each rung (100), one in so long (25)
+ *     node test/check/ladder.ts [WRITES] [PACE_MS]     so many of each client on each rung (100), one in so long (25)
  */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'

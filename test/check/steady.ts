@@ -1,4 +1,4 @@
-/** Three healthy nodes under full load must hold no election, and end with equal sums: `npx tsx test/check/steady.ts [MINUTES]`. */
+/** Three healthy nodes under full load must hold no election, and end with equal sums: `node test/check/steady.ts [MINUTES]`. */
 
 import { Trio } from '../bench/cluster/trio.ts'
 import { sql, tps } from '../bench/steps.ts'

@@ -1,7 +1,7 @@
 /**
  * Looks for programs that PostgreSQL and Alopex answer differently:
  *
- *     npx tsx test/concurrency/hunt.ts --from 0 --count 1000 [--keep FOLDER] [--stages 3] [--accepted] [--record]
+ *     node test/concurrency/hunt.ts --from 0 --count 1000 [--keep FOLDER] [--stages 3] [--accepted] [--record]
  *
  * Where PostgreSQL's answer depends on which of several sessions goes on first, each of its answers is right. Of each kind of
  * difference, the first failing program is shrunk, printed, and kept in FOLDER. Ends with 1 when there is a difference.

@@ -2,8 +2,8 @@
  * The same SQL, the same answers: scripts run by psql on one node, and through the third of a distributed cluster that cuts its tables
  * as they are written. Ends with 1 where an answer differs that one node gives twice alike, and no reason is known (rightly-different.ts).
  *
- *     npx tsx test/conformance/cluster.ts golden [LOT …]      the project's scripts, each in a database of its own
- *     npx tsx test/conformance/cluster.ts regress [LOT …]     PostgreSQL's, in the order of their schedule, a lot in one database
+ *     node test/conformance/cluster.ts golden [LOT …]      the project's scripts, each in a database of its own
+ *     node test/conformance/cluster.ts regress [LOT …]     PostgreSQL's, in the order of their schedule, a lot in one database
  *
  *     --layout NAME      one of LAYOUTS for all lots; otherwise they take turns
  *     --keep FOLDER      answers are kept there, and a lot that has them is not run again: remove those of the cluster after a change
@@ -184,7 +184,7 @@ const lots = chosen.length > 0 ? chosen.map(Number) : Array.from({ length: LOTS 
 const suite = new Map([golden, regress].map((make) => [make.name, make])).get(name)?.()
 const layouts = Object.keys(LAYOUTS)
 if (suite === undefined || lots.some((lot) => !(lot >= 1 && lot <= LOTS)) || !((options.layout ?? 'one') in LAYOUTS)) {
-  console.log(`usage: npx tsx test/conformance/cluster.ts golden|regress [1…${LOTS} …] [--layout ${layouts.join('|')}]`)
+  console.log(`usage: node test/conformance/cluster.ts golden|regress [1…${LOTS} …] [--layout ${layouts.join('|')}]`)
   process.exit(2)
 }
 

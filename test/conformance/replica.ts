@@ -1,5 +1,5 @@
 /**
- * PostgreSQL's regression scripts on a primary while a replica follows: `npx tsx test/conformance/replica.ts`. They run in one
+ * PostgreSQL's regression scripts on a primary while a replica follows: `node test/conformance/replica.ts`. They run in one
  * database, in the order of their schedule; at the end both nodes must dump the same.
  */
 import { execFileSync } from 'node:child_process'

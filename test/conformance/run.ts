@@ -1,5 +1,5 @@
 /**
- * Runs others' suites: `npx tsx test/conformance/run.ts SUITE [FILE …] [--show] [--from FOLDER]`.
+ * Runs others' suites: `node test/conformance/run.ts SUITE [FILE …] [--show] [--from FOLDER]`.
  *
  *     regress      PostgreSQL's regression scripts, by psql against PostgreSQL 15 and against Alopex, block by block
  *     pgvector     pgvector's scripts, by psql against Alopex, beside their expected output
@@ -323,9 +323,7 @@ const SUITES: Readonly<Record<string, { readonly title: string; run(ask: Ask): P
 const [suite = '', ...words] = process.argv.slice(2)
 const found = SUITES[suite]
 if (found === undefined) {
-  console.log(
-    `usage: npx tsx test/conformance/run.ts ${Object.keys(SUITES).join('|')} [FILE …] [--show] [--from FOLDER]`,
-  )
+  console.log(`usage: node test/conformance/run.ts ${Object.keys(SUITES).join('|')} [FILE …] [--show] [--from FOLDER]`)
   process.exit(2)
 }
 const fromAt = words.indexOf('--from')

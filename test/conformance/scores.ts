@@ -82,7 +82,7 @@ export function count(scores: readonly FileScore[]): Record<Grade | 'all', numbe
 const HEAD = `# Conformance
 
 What others wrote, run here: blocks whose answer is PostgreSQL 15's to the byte (exact), blocks with its rows and SQLSTATEs
-(semantic), and the rest. \`npx tsx test/conformance/run.ts SUITE\` writes a section anew; \`passing/\` lists the blocks that pass.
+(semantic), and the rest. \`node test/conformance/run.ts SUITE\` writes a section anew; \`passing/\` lists the blocks that pass.
 `
 
 /** A section of SCORES.md for each suite; the others stay as they are. A run of some files changes only their lines. */

@@ -21,7 +21,7 @@ afterAll(() => rmSync(path, { recursive: true }))
 /** Runs the victim until it is killed; the highest acknowledged number of each writer. */
 async function crash(cycle: number): Promise<Map<string, number>> {
   const program = new URL('engine-child.ts', import.meta.url).pathname
-  const child = spawn(process.execPath, ['--import', 'tsx', program, path, String(cycle)], {
+  const child = spawn(process.execPath, [program, path, String(cycle)], {
     stdio: ['ignore', 'pipe', 'inherit'],
   })
   let text = ''

@@ -199,7 +199,7 @@ test.runIf(canMount)(
     const path = join(folder, 'killed')
     const inMemory = 120 // rows: 12 MB, which are in no data file when the disk is full
     const program = new URL('no-room-child.ts', import.meta.url).pathname
-    const child = spawn(process.execPath, ['--import', 'tsx', program, path, String(inMemory)], {
+    const child = spawn(process.execPath, [program, path, String(inMemory)], {
       stdio: ['ignore', 'pipe', 'inherit'],
     })
     const closed = new Promise((resolve) => child.on('close', resolve))

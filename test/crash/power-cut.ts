@@ -1,5 +1,5 @@
 /**
- * A power cut without the kernel's help, for root on Linux: `npx tsx test/crash/power-cut.ts [CYCLES] [postgres]`.
+ * A power cut without the kernel's help, for root on Linux: `node test/crash/power-cut.ts [CYCLES] [postgres]`.
  *
  *     an ext4 file system in a file, mounted with commit=300: nothing reaches the file but what is fsynced
  *     sixteen writers; SIGSTOP; the file is copied: that is the disk at the moment of the cut

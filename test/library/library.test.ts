@@ -239,7 +239,7 @@ test('a second process joins the first, and takes over when it ends', async () =
     await db.execute('INSERT INTO t VALUES (1, $1)', [[1, 2]])
     process.stdout.write('ready')
     process.stdin.once('data', () => db.close())`
-  const first = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', program], {
+  const first = spawn(process.execPath, ['--input-type=module', '-e', program], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   const ended = once(first, 'exit')
@@ -275,7 +275,7 @@ test.skipIf(autoThreads() === 1)("queries' threads start without their program's
     await db.execute('SET force_parallel_mode = on; SELECT count(*) FROM t')
     process.stdout.write(String(told))
     await db.close()`
-  const { stdout } = await promisify(execFile)(process.execPath, ['--import=tsx', '--input-type=module', '-e', program])
+  const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])
   expect(stdout).toBe('started')
 })
 
@@ -291,12 +291,7 @@ test.for(['', 'await db.pool.end(); console.log(1)', 'await db.close(); console.
       await db.transaction((each) => each.query('SELECT pg_sleep(0.1)'))
       await db.query('SELECT 3')
       db.query('SELECT pg_sleep($1)', [0.2]).then(async () => { console.log(0); ${ending} })`
-    const { stdout } = await promisify(execFile)(process.execPath, [
-      '--import=tsx',
-      '--input-type=module',
-      '-e',
-      program,
-    ])
+    const { stdout } = await promisify(execFile)(process.execPath, ['--input-type=module', '-e', program])
     expect(stdout).toBe(ending === '' ? '0\n' : '0\n1\n')
   },
 )

@@ -1,9 +1,9 @@
 /**
  * The same SQL on PostgreSQL 15 and on Alopex, and where they part:
  *
- *     npx tsx test/oracle/compare.ts script.sql …
- *     npx tsx test/oracle/compare.ts -c "select 1/0" -c "…"
- *     echo 'select 1' | npx tsx test/oracle/compare.ts -
+ *     node test/oracle/compare.ts script.sql …
+ *     node test/oracle/compare.ts -c "select 1/0" -c "…"
+ *     echo 'select 1' | node test/oracle/compare.ts -
  *
  * Prints each block whose answers differ (rows, tags, errors with SQLSTATE) and a count. Exit code 0 when none does.
  */
@@ -19,7 +19,7 @@ for (let i = 0; i < words.length; i++) {
   else scripts.push(readFileSync(words[i] === '-' ? 0 : words[i]!, 'utf8'))
 }
 if (scripts.length === 0) {
-  console.log('usage: npx tsx test/oracle/compare.ts FILE … | -c SQL … | -')
+  console.log('usage: node test/oracle/compare.ts FILE … | -c SQL … | -')
   process.exit(2)
 }
 

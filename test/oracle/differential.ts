@@ -3,7 +3,7 @@
  * errors with their SQLSTATE, message and position must be the same. What differs is printed, the shortest query of each
  * class first.
  *
- *   tsx test/oracle/differential.ts --ours postgres://alopex@127.0.0.1:5432/alopex --postgres 'postgres:///diff?host=/run/postgresql'
+ *   node test/oracle/differential.ts --ours postgres://alopex@127.0.0.1:5432/alopex --postgres 'postgres:///diff?host=/run/postgresql'
  *        [--seed 1] [--count 1000] [--changes 0.2] [--ctes] [--show 10]
  *
  * --ctes: the data stands in WITH queries, no tables are made. --changes: share of INSERT, UPDATE and DELETE statements.

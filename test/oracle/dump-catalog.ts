@@ -2,7 +2,7 @@
  * Writes sql/catalog/data: what a fresh PostgreSQL 15 database says about itself. One file a system table, in COPY's text
  * form (tab between columns, \N for NULL), first line the columns with their types; system views as SQL in views.sql.
  *
- *     npx tsx test/oracle/dump-catalog.ts postgres://postgres@127.0.0.1:5432/postgres
+ *     node test/oracle/dump-catalog.ts postgres://postgres@127.0.0.1:5432/postgres
  *
  * The server's own database `catalog_dump` is made from template0 and dropped again, so that nothing of a user is in it.
  * reg* columns are written as numbers, expressions (pg_node_tree) as the SQL that PostgreSQL prints for them.
@@ -90,5 +90,5 @@ async function main(url: string): Promise<void> {
 
 const url = process.argv[2]
 if (url === undefined)
-  throw new Error('usage: npx tsx test/oracle/dump-catalog.ts <connection url of a PostgreSQL 15 superuser>')
+  throw new Error('usage: node test/oracle/dump-catalog.ts <connection url of a PostgreSQL 15 superuser>')
 await main(url)

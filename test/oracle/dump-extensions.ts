@@ -3,7 +3,7 @@
  * Stores name objects by these oids (a column of type citext, an index by gin_trgm_ops): what an extension has keeps its oid for good,
  * so an extension is added behind the others, and one that is there is never written with other members.
  *
- *     npx tsx test/oracle/dump-extensions.ts postgres://postgres@127.0.0.1:5432/postgres
+ *     node test/oracle/dump-extensions.ts postgres://postgres@127.0.0.1:5432/postgres
  */
 import { mkdirSync } from 'node:fs'
 import { fileURLToPath } from 'node:url'
@@ -149,5 +149,5 @@ async function main(url: string): Promise<void> {
 
 const url = process.argv[2]
 if (url === undefined)
-  throw new Error('usage: npx tsx test/oracle/dump-extensions.ts <connection url of a PostgreSQL 15 superuser>')
+  throw new Error('usage: node test/oracle/dump-extensions.ts <connection url of a PostgreSQL 15 superuser>')
 await main(url)

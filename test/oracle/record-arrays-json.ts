@@ -2,7 +2,7 @@
  * Asks PostgreSQL 15 for the answers of test/types/{array,json,jsonpath,record}.cases.txt and writes them under the cases. The connection comes from
  * PGHOST, PGPORT, PGUSER; nothing is left in the database.
  *
- *     PGHOST=/var/run/postgresql npx tsx test/oracle/record-arrays-json.ts
+ *     PGHOST=/var/run/postgresql node test/oracle/record-arrays-json.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'

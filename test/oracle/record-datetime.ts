@@ -1,7 +1,7 @@
 /**
  * Records PostgreSQL 15's answers into the date and time scripts of test/types (datetime-*.txt). Reads PGHOST and PGPORT.
  *
- *     npx tsx test/oracle/record-datetime.ts [script …]
+ *     node test/oracle/record-datetime.ts [script …]
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'

@@ -1,7 +1,7 @@
 /**
  * Records what PostgreSQL 15 answers to the scripts of test/ddl/cases and test/routines/cases, each in a database of its own:
  *
- *     PGHOST=… PGPORT=… PGUSER=postgres npx tsx test/oracle/record-ddl.ts [case …]
+ *     PGHOST=… PGPORT=… PGUSER=postgres node test/oracle/record-ddl.ts [case …]
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'

@@ -2,7 +2,7 @@
  * Answers the statements of test/types/tsearch.cases.txt from a PostgreSQL 15, in a database of its own with UTF-8 character
  * classes, as ours are:
  *
- *     PGHOST=… PGPORT=… PGUSER=postgres npx tsx test/oracle/record-tsearch.ts
+ *     PGHOST=… PGPORT=… PGUSER=postgres node test/oracle/record-tsearch.ts
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'

@@ -1,7 +1,7 @@
 /**
  * Answers the cases of test/types/*.cases.txt from a PostgreSQL 15 (PGHOST, PGPORT, PGUSER as for psql):
  *
- *     PGHOST=/tmp/pg npx tsx test/oracle/record-types.ts test/types/number.cases.txt …
+ *     PGHOST=/tmp/pg node test/oracle/record-types.ts test/types/number.cases.txt …
  */
 import { readFileSync, writeFileSync } from 'node:fs'
 import pg from 'pg'

@@ -2,7 +2,7 @@
  * Asks a PostgreSQL 15 (PGHOST, PGPORT, PGUSER as for psql) what window calls answer, and writes
  * test/executor/windows.recorded.txt: a case and its column of answers on each line.
  *
- *     PGHOST=/tmp/pg npx tsx test/oracle/record-windows.ts
+ *     PGHOST=/tmp/pg node test/oracle/record-windows.ts
  */
 import { writeFileSync } from 'node:fs'
 import pg from 'pg'

@@ -151,7 +151,7 @@ test('a program that stands in for the old primary says that something is lost',
 
   const script = `import { Database } from '${new URL('../../server/library/alopex.ts', import.meta.url)}'
     await Database.open(process.argv[1]); setInterval(() => {}, 1000)`
-  const program = spawn(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', script, first.folder])
+  const program = spawn(process.execPath, ['--input-type=module', '-e', script, first.folder])
   onTestFinished(() => void program.kill('SIGKILL'))
   let said = ''
   program.stderr.on('data', (text) => (said += text))

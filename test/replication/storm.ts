@@ -1,5 +1,5 @@
 /**
- * Kills nodes of a real cluster under load, again and again: `npx tsx test/replication/storm.ts [ROUNDS] [SEED] [POLICY]`.
+ * Kills nodes of a real cluster under load, again and again: `node test/replication/storm.ts [ROUNDS] [SEED] [POLICY]`.
  *
  * Four writers insert numbers, two on the primary and two on any node, and note what was answered. Each round one node is killed, or stopped
  * for some seconds so that it wakes as a primary that was replaced, or told to hand over. Whoever says that it is the primary must

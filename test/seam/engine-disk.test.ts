@@ -113,11 +113,9 @@ describe('on disk', () => {
 
   const source = (name: string) => JSON.stringify(new URL(`../../storage/${name}`, import.meta.url).href)
   const child = (program: string, limits = '') =>
-    spawnSync(
-      'bash',
-      ['-c', `${limits} exec "$0" --import tsx --input-type=module -e "$1"`, process.execPath, program],
-      { encoding: 'utf8' },
-    )
+    spawnSync('bash', ['-c', `${limits} exec "$0" --input-type=module -e "$1"`, process.execPath, program], {
+      encoding: 'utf8',
+    })
 
   test('a second process is turned away in one line', async () => {
     const path = freshPath()

@@ -25,7 +25,7 @@ afterEach(() => {
   for (const { child } of running.splice(0)) if (child.exitCode === null) child.kill('SIGKILL')
 })
 function run(args: string[]): Running {
-  const child = spawn(process.execPath, ['--import', 'tsx', join(import.meta.dirname, 'process-fake.ts'), ...args], {
+  const child = spawn(process.execPath, [join(import.meta.dirname, 'process-fake.ts'), ...args], {
     env: { PATH: process.env.PATH },
     cwd: join(import.meta.dirname, '../..'),
   })

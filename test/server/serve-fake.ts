@@ -1,4 +1,4 @@
-/** Serves the fake database, for trying clients and measuring: `tsx test/server/serve-fake.ts [port]`. */
+/** Serves the fake database, for trying clients and measuring: `node test/server/serve-fake.ts [port]`. */
 import { defaultRules } from '../../server/auth/hba.ts'
 import { createListener } from '../../server/listening/listener.ts'
 import { createLog } from '../../server/monitoring/log.ts'

@@ -1,4 +1,4 @@
-/** Storms over the real log, ranges and transactions, each told by its seed. More: `npx tsx test/sim/storms.ts 100000`. */
+/** Storms over the real log, ranges and transactions, each told by its seed. More: `node test/sim/storms.ts 100000`. */
 import { expect, test } from 'vitest'
 import { LIMIT_MS } from '../support/cluster.ts'
 import { rounds } from '../support/rounds.ts'

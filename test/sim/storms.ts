@@ -1,5 +1,5 @@
 /**
- * Storms by the thousand: `npx tsx test/sim/storms.ts SEEDS [FILE]`. The file says how far it came, so that it can be stopped at any time
+ * Storms by the thousand: `node test/sim/storms.ts SEEDS [FILE]`. The file says how far it came, so that it can be stopped at any time
  * and goes on there.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'

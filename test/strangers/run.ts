@@ -3,7 +3,7 @@
  * here too. Results and output are kept in the cache (STRANGERS, or `strangers` among the temporary files), and what has a result is not
  * run again. Then the table in SCORES.md is brought up to date; its cells stay where the cache has no result.
  *
- *     npx tsx test/strangers/run.ts [SUITE …]
+ *     node test/strangers/run.ts [SUITE …]
  *
  *     --on A,B       of TARGETS; without it, all
  *     --again        forgets the results of these suites on these targets

@@ -1,5 +1,5 @@
 /** As in the servers that tests start (server/bin/run.js). */
 import { setFlagsFromString } from 'node:v8'
 
-const ticks = process.env.ALOPEX_TEST_OPTIMIZER_TICKS
-if (ticks !== undefined) setFlagsFromString(`--ticks-before-optimization=${ticks}`)
+const calls = process.env.ALOPEX_TEST_OPTIMIZER_CALLS
+if (calls !== undefined) setFlagsFromString(`--invocation-count-for-turbofan=${calls}`)

@@ -1,4 +1,4 @@
-/** The pure core. `npx tsx test/sync/schedules.ts` runs 10,000 schedules. */
+/** The pure core. `node test/sync/schedules.ts` runs 10,000 schedules. */
 import { expect, test } from 'vitest'
 import { acknowledge, backoffMs, maySend, NEW_LINK, nextBatch } from '../../replication/sync/delivery.ts'
 import { itemsOf, minus, plus } from '../../replication/sync/values.ts'

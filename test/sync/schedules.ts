@@ -1,4 +1,4 @@
-/** Many schedules of peers that sync: npx tsx test/sync/schedules.ts [last seed: 10000] [first seed: 1] */
+/** Many schedules of peers that sync: node test/sync/schedules.ts [last seed: 10000] [first seed: 1] */
 import { runSchedules } from './schedule.ts'
 
 const [to = 10_000, from = 1] = process.argv.slice(2).map(Number)

@@ -30,9 +30,7 @@ test('the root order is not that of the machine’s language', () => {
   const script = `import { collatorFor } from '${new URL('../../sql/types/text/collator.ts', import.meta.url)}'
     console.log(['z', 'ä'].sort(collatorFor({ provider: 'i', name: 'und', isDeterministic: true }).compare).join())`
   const env = { ...process.env, LC_ALL: 'sv_SE.UTF-8' }
-  expect(String(execFileSync(process.execPath, ['--import=tsx', '--input-type=module', '-e', script], { env }))).toBe(
-    'ä,z\n',
-  )
+  expect(String(execFileSync(process.execPath, ['--input-type=module', '-e', script], { env }))).toBe('ä,z\n')
 })
 
 test('a collation of an earlier release keeps the spellings that its indexes hold', () => {

@@ -13,7 +13,7 @@ async function answer(question: string, isKept: boolean): Promise<string> {
     while (measureHeap().used < 0.84 * measureHeap().limit) held.push(new Array(1000).fill(0.5))
     if (${!isKept}) held = undefined
     try { console.log(${question}) } catch (error) { console.log(error.code) }`
-  const flags = ['--max-old-space-size=160', '--import', 'tsx', '--input-type=module', '--eval']
+  const flags = ['--max-old-space-size=160', '--input-type=module', '--eval']
   return (await promisify(execFile)(process.execPath, [...flags, program])).stdout.trim()
 }
 

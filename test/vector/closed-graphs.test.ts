@@ -28,7 +28,7 @@ const PROGRAM = `
   console.log(JSON.stringify({ taken, kept: gigabytes() - before }))`
 
 test('three graphs that threads have linked', () => {
-  const printed = execFileSync(process.execPath, ['--import', 'tsx', '--input-type=module', '-e', PROGRAM])
+  const printed = execFileSync(process.execPath, ['--input-type=module', '-e', PROGRAM])
   const { taken, kept } = JSON.parse(printed.toString())
   expect(taken).toBeGreaterThan(10)
   expect(kept).toBeLessThan(2)

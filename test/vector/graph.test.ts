@@ -333,5 +333,5 @@ test('products of sparse vectors of any lengths', async () => {
 
 test('a program does not end while it waits for its pool to close', { timeout: 120_000 }, () => {
   const program = new URL('closing-pool.ts', import.meta.url).pathname
-  expect(execFileSync(process.execPath, ['--import', 'tsx', program], { encoding: 'utf8' })).toBe('closed\n')
+  expect(execFileSync(process.execPath, [program], { encoding: 'utf8' })).toBe('closed\n')
 })

@@ -2,7 +2,7 @@
  * Compiles the kernel (kernel.c, text.c, and the graph's work in sql/vector/graph/graph.c) into kernel-bytes.ts. Run it after a
  * change of a source, with clang and wasm-ld (Debian: `apt-get install clang lld`; the bytes that are checked in come from version 14):
  *
- *     npx tsx sql/types/vector/build-kernel.ts
+ *     node sql/types/vector/build-kernel.ts
  */
 import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 /**
- * What the storage engine alone costs: `npx tsx test/bench/parts/engine.ts [folder]`.
+ * What the storage engine alone costs: `node test/bench/parts/engine.ts [folder]`.
  *
  * One million rows of 16-byte keys and 100-byte values, best of five rounds, nanoseconds of one thread per operation.
  * "levels" is the store after its compactions, "fresh" the same rows with a memtable of recent versions on top.

@@ -1,4 +1,4 @@
-/** What rows cost in the executor, in ns a row, over a source that costs almost nothing. `npx tsx test/bench/parts/executor.ts` */
+/** What rows cost in the executor, in ns a row, over a source that costs almost nothing. `node test/bench/parts/executor.ts` */
 
 import type { CompileEnv } from '../../../sql/executor/env.ts'
 import { compilePlan } from '../../../sql/executor/executor.ts'

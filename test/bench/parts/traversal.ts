@@ -1,5 +1,5 @@
 /**
- * `npx tsx test/bench/parts/traversal.ts [checkout]`: walks over a tree of 9,000 edges among 30,000 others, on three nodes whose coordinator
+ * `node test/bench/parts/traversal.ts [checkout]`: walks over a tree of 9,000 edges among 30,000 others, on three nodes whose coordinator
  * holds none of them. For each kind of table and each direction it tells the best time of three, and the round trips of that walk.
  */
 import { http, sql } from '../../support/doors.ts'

@@ -1,5 +1,5 @@
 /**
- * What the wire costs without SQL behind it, in nanoseconds a message: `tsx test/bench/parts/wire.ts`.
+ * What the wire costs without SQL behind it, in nanoseconds a message: `node test/bench/parts/wire.ts`.
  * Each figure is the median of several rounds in this process, without sockets, except the last ones: real connections
  * over loopback to a fake session in this process, driven by pgbench, which shares the machine.
  */

@@ -101,7 +101,7 @@ export async function watched<T>(
   work: () => Promise<T>,
 ): Promise<[T, Stall]> {
   const probe = fileURLToPath(new URL('vector-probe.ts', import.meta.url))
-  const child = spawn(process.execPath, ['--import', 'tsx', probe, `${server.port}`, table, `${rows}`], {
+  const child = spawn(process.execPath, [probe, `${server.port}`, table, `${rows}`], {
     stdio: ['pipe', 'pipe', 'inherit'],
   })
   let said = ''

@@ -1,5 +1,5 @@
 /**
- * `tsx test/bench/vector/vector-probe.ts PORT TABLE ROWS`: what another session sees. A process of its own asks for one row by its
+ * `node test/bench/vector/vector-probe.ts PORT TABLE ROWS`: what another session sees. A process of its own asks for one row by its
  * key every five milliseconds, until its stdin ends; then it prints, in milliseconds, the longest it waited and what 99 of
  * 100 waited at most. A query is timed from when it was due, so that one long stall is not counted once and forgotten.
  */

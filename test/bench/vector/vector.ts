@@ -389,7 +389,7 @@ async function memoryAlone(data: DataSet, servers: readonly TestServer[], plan: 
 function kernel(isQuick: boolean, say: Say): void {
   say('\n## The graph beside hnswlib-node, in one process\n')
   const script = fileURLToPath(new URL('graph.ts', import.meta.url))
-  const args = ['--import', 'tsx', script, ...(isQuick ? ['quick'] : [])]
+  const args = [script, ...(isQuick ? ['quick'] : [])]
   const ran = spawnSync(process.execPath, args, { encoding: 'utf8', maxBuffer: 1 << 26 })
   say(
     ran.status === 0 ? `\`\`\`\n${ran.stdout.trimEnd()}\n\`\`\`` : `Left out: ${ran.stderr.trim().split('\n').at(-1)}`,

@@ -5,7 +5,7 @@
  *               List of relations
  *     …
  *
- * `recorded.txt` was printed by PostgreSQL 15 (`npx tsx test/clients/psql/record.ts`); the commands and the objects they
+ * `recorded.txt` was printed by PostgreSQL 15 (`node test/clients/psql/record.ts`); the commands and the objects they
  * speak of are in the files beside it.
  */
 import { readFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-/** Writes recorded.txt anew from PostgreSQL 15: `npx tsx test/clients/psql/record.ts`. */
+/** Writes recorded.txt anew from PostgreSQL 15: `node test/clients/psql/record.ts`. */
 import { writeFileSync } from 'node:fs'
 import { startPostgres } from '../../support/server.ts'
 import { RECORDED, readCommands, runCommands, setUp, writeBlocks } from './blocks.ts'

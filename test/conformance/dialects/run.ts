@@ -1,5 +1,5 @@
 /**
- * `npx tsx test/conformance/dialects/run.ts FILE …`: other databases' tests (scripts.ts), each statement on PostgreSQL 15 and here. It prints
+ * `node test/conformance/dialects/run.ts FILE …`: other databases' tests (scripts.ts), each statement on PostgreSQL 15 and here. It prints
  * where the two part, and how often. Each file has a new database, and a role that owns it and may do nothing else: no file, program or
  * other server is within its reach. TEST_THREADS and TEST_NODES apply.
  *
