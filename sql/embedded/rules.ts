@@ -10,6 +10,7 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, DatabaseRow, RelationRow } from '../catalog/catalog.ts'
+import { LANGUAGE } from '../catalog/languages.ts'
 import type { Editor } from '../catalog/store/editor.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
@@ -19,6 +20,7 @@ import type { Expression } from '../plan/expression.ts'
 import { some } from '../plan/walk.ts'
 import { workerSink } from '../routines/silent-sink.ts'
 import type { ClientSession } from '../session/client-session.ts'
+import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { asksForCollation } from '../types/text/collator.ts'
 
@@ -41,6 +43,13 @@ const RULES: readonly Rule[] = [
       row.source,
     )
   },
+  // Since Node.js 26: powers of floats are the C library's, and another in the last place for one in ten. A body may call them.
+  (catalog, part) => {
+    const row = part.kind === 'call' ? catalog.function(part.function) : undefined
+    if (row === undefined) return false
+    const hasBody = row.language === LANGUAGE.sql || row.language === LANGUAGE.plpgsql
+    return row.source === 'dpow' || (row.oid >= FIRST_USER_OID && hasBody)
+  },
 ]
 
 export interface RuledServer {
@@ -51,21 +60,26 @@ export interface RuledServer {
   log(level: 'info' | 'warn' | 'error', message: string, fields: Record<string, unknown>): void
 }
 
-/** Brings every database to today's rules. Before anybody connects. */
+/** Brings every database to today's rules. Before anybody connects. What cannot be done now is tried again at the next start. */
 export async function followRules(server: RuledServer): Promise<void> {
-  const databases = [...server.catalogs.catalog(NO_DATABASE).databases()]
-  const behind = databases.filter(({ rules = 0 }) => rules < RULES.length)
-  if (behind.length === 0) return
-  for (const database of behind) {
-    if ((database.rules ?? 0) === 0)
-      await change(server, database.oid, (editor) => {
-        for (const index of withKeyCollations(editor)) editor.put('relation', index)
+  const behind = [...server.catalogs.catalog(NO_DATABASE).databases()].filter(({ rules = 0 }) => rules < RULES.length)
+  const done: DatabaseRow[] = []
+  try {
+    for (const database of behind) {
+      if ((database.rules ?? 0) === 0)
+        await change(server, database.oid, (editor) => {
+          for (const index of withKeyCollations(editor)) editor.put('relation', index)
+        })
+      if (await follow(server, database)) done.push(database)
+    }
+    if (done.length > 0)
+      await change(server, NO_DATABASE, (editor) => {
+        for (const database of done) editor.put('database', { ...database, rules: RULES.length })
       })
-    await follow(server, database)
+  } catch (error) {
+    // A server on a full disk has to start, so that room can be made.
+    server.log('error', 'indexes on corrected functions are looked at again at the next start', { err: error })
   }
-  await change(server, NO_DATABASE, (editor) => {
-    for (const database of behind) editor.put('database', { ...database, rules: RULES.length })
-  })
 }
 
 export async function change(server: RuledServer, database: Oid, edit: (editor: Editor) => void): Promise<void> {
@@ -92,16 +106,21 @@ function* withKeyCollations(catalog: CatalogView): Iterable<RelationRow> {
   }
 }
 
-async function follow(server: RuledServer, { oid: database, name, rules = 0 }: DatabaseRow): Promise<void> {
+/** False: some index has to wait for the next start. */
+async function follow(server: RuledServer, { oid: database, name, rules = 0 }: DatabaseRow): Promise<boolean> {
   const catalog = server.catalogs.catalog(database)
   const missed = RULES.slice(rules)
   const isOld = (e: Expression | undefined): boolean =>
     e !== undefined && some(e, (part) => missed.some((rule) => rule(catalog, part)))
   const relations = [...catalog.ownAll('relation')]
   const indexes = relations.filter(
-    ({ index }) => index !== undefined && (isOld(index.predicate) || index.keys.some((key) => isOld(key.expression))),
+    ({ index }) =>
+      index?.valid === true &&
+      catalog.relation(index.table)?.partitioning === undefined &&
+      (isOld(index.predicate) || index.keys.some((key) => isOld(key.expression))),
   )
-  for (const index of indexes) await rebuild(server, database, name, nameOf(catalog, index))
+  let isDone = true
+  for (const index of indexes) if (!(await rebuild(server, database, name, nameOf(catalog, index)))) isDone = false
   for (const table of relations)
     for (const column of table.columns)
       if (column.generated !== undefined && !column.dropped && isOld(column.default)) {
@@ -111,19 +130,31 @@ async function follow(server: RuledServer, { oid: database, name, rules = 0 }: D
           database: name,
         })
       }
+  return isDone
 }
 
-async function rebuild(server: RuledServer, database: Oid, name: string, index: string): Promise<void> {
+/** A lock, or a want of room or memory. */
+const PASSING = /^(55P03|53|58)/
+
+async function rebuild(server: RuledServer, database: Oid, name: string, index: string): Promise<boolean> {
   const session = server.openWorker(database, 'index rebuilder')
   try {
+    // A prepared transaction may hold its table, and nobody could end it meanwhile.
+    await session.query('SET lock_timeout = 1', workerSink(session))
     await session.query(`REINDEX INDEX ${index}`, workerSink(session))
     server.log('info', `index ${index} was built again: functions in it have been corrected`, { database: name })
+    return true
   } catch (error) {
     // Such as keys that are now equal: the index stays as it was, and its owner decides.
-    server.log('error', `could not build index ${index} again, whose functions have been corrected`, {
-      database: name,
-      err: error,
-    })
+    server.log(
+      'error',
+      `could not build index ${index} again, whose functions have been corrected: it may miss rows until a REINDEX succeeds`,
+      {
+        database: name,
+        err: error,
+      },
+    )
+    return !(error instanceof SqlError && PASSING.test(error.code))
   } finally {
     await session.close()
   }

@@ -177,6 +177,26 @@ id|s
 `)
 })
 
+// Written under Node.js 20. `plain`, `parted` and `held` have x from 1 to 300 and an index on power(x, 0.7); `plain` also one on
+// damped(x), a function in PL/pgSQL with that power. The transaction 'open' is prepared, and has added a NULL to `held`.
+test('indexes on powers, one of them beside a prepared transaction', async () => {
+  const folder = unpacked('old-powers')
+  const found = (table: string, key = 'power(?, 0.7)'): string =>
+    `select count(*) from generate_series(1, 300) n where exists (select from ${table} where ${key.replace('?', 'x')} = ${key.replace('?', 'n::float8')} offset 0);`
+  const counts = async (...statements: string[]): Promise<string[]> => {
+    const server = await openFolder(folder)
+    const session = await server.connect()
+    const text = await runScript(session, ['set enable_seqscan = off;', ...statements, ''].join('\n'))
+    await session.close()
+    await server.close()
+    expect(text).not.toContain('ERROR')
+    return Array.from(text.matchAll(/^count\n(\d+)/gm), ([, count]) => count!)
+  }
+  const first = await counts(found('plain'), found('plain', 'damped(?)'), found('parted'), "commit prepared 'open';")
+  expect(first).toEqual(['300', '300', '300'])
+  expect(await counts(found('held'))).toEqual(['300'])
+})
+
 test('a replica leaves those indexes to its primary', async () => {
   const engine = openRocksEngine({ path: unpacked('old-rules') })
   const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
