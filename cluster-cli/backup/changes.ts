@@ -366,8 +366,13 @@ export class ChangeWriter {
     const path = join(folder, new Date(millisecondsOf(after)).toISOString().replaceAll(':', '-'))
     const isTaken = (await stat(path).catch(() => undefined)) !== undefined
     const file = await open(isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path, 'wx', 0o600)
-    await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store })))
-    await syncPath(folder)
+    try {
+      await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store })))
+      await syncPath(folder)
+    } catch (error) {
+      await file.close()
+      throw error
+    }
     return file
   }
 

@@ -1,6 +1,6 @@
 /**
  * Memory for bytes that are kept long, and go in the order of their coming. An entry's data arrives as a view of something larger, a
- * slab of Node's pool or what a socket has read, and would keep all of that alive: 8 kB for a commit of a hundred bytes.
+ * slab of Node's pool or what a socket has read, and would keep all of that alive: 64 kB for a commit of a hundred bytes.
  */
 const BOARD_BYTES = 16 << 10
 /** What is longer has a buffer to itself. */

@@ -1,5 +1,6 @@
 /** The server's addon (../native), for what a start does before its program is loaded. Each use has a way without it. */
 'use strict'
+require('./node-release.cjs')
 const { existsSync } = require('node:fs')
 const { join } = require('node:path')
 

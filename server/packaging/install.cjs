@@ -10,6 +10,7 @@
  * Nothing of the first two needs this script to run: the package also works after `npm install --ignore-scripts`.
  */
 'use strict'
+require('../bin/node-release.cjs')
 const { execFileSync, spawnSync } = require('node:child_process')
 const fs = require('node:fs')
 const os = require('node:os')

@@ -28,7 +28,7 @@ export function rowShape(fields: readonly Field[], formats: readonly Format[]): 
   return (shapes[slot] ??= new RowShape(fields, [uniform], apart(messages.rowDescription(fields, [uniform]))))
 }
 
-/** A small buffer keeps 8 kB of Node's pool alive. */
+/** A small buffer keeps 64 kB of Node's pool alive. */
 function apart(bytes: Buffer): Buffer {
   const own = Buffer.allocUnsafeSlow(bytes.length)
   bytes.copy(own)

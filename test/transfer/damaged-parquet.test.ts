@@ -4,8 +4,8 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DuckDBInstance } from '@duckdb/node-api'
-import { parquetMetadata, parquetReadObjects } from 'hyparquet'
-import { parquetWriteBuffer } from 'hyparquet-writer'
+import { parquetMetadata, parquetReadObjects, type SchemaElement } from 'hyparquet'
+import { ByteWriter, ParquetWriter, parquetWriteBuffer } from 'hyparquet-writer'
 import { afterAll, expect, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
 import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
@@ -99,5 +99,38 @@ test('nanoseconds are cut towards the past, also before 1970', async () => {
   expect(await db.query('SELECT at::text FROM moments')).toEqual([
     { at: '1969-12-31 23:59:59.999999' },
     { at: '1970-01-01 00:00:00.000001' },
+  ])
+})
+
+test("lists and decimals that have only a logical type, and Avro's lists of structs", async () => {
+  const list = (name: string, repeated: string): SchemaElement[] => [
+    { name, repetition_type: 'OPTIONAL', num_children: 1, converted_type: 'LIST', logical_type: { type: 'LIST' } },
+    { name: repeated, repetition_type: 'REPEATED', num_children: 1 },
+    { name: 'n', repetition_type: 'OPTIONAL', type: 'INT32' },
+  ]
+  const schema: SchemaElement[] = [
+    { name: 'root', num_children: 3 },
+    ...list('plain', 'list'),
+    ...list('avro', 'array'),
+    ...list('prices', 'prices_tuple'),
+  ]
+  const bytes = new ByteWriter()
+  const writer = new ParquetWriter({ writer: bytes, schema })
+  await writer.write({
+    columnData: ['plain', 'avro', 'prices'].map((name) => ({ name, data: [[125, null], [], null] })),
+  })
+  // The values lie the same under the footer of another writer.
+  delete schema[1]!.converted_type
+  schema.at(-1)!.logical_type = { type: 'DECIMAL', precision: 5, scale: 2 }
+  await writer.finish()
+  writeFileSync(file, bytes.getBytes())
+  expect((await describeParquet(file)).columns.map(({ type }) => type)).toEqual(['int4[]', 'json', 'json'])
+  await db.execute(
+    `CREATE TABLE lists (plain int[], avro json, prices json); COPY lists FROM '${file}' (FORMAT parquet)`,
+  )
+  expect(await db.query('TABLE lists')).toEqual([
+    { plain: [125, null], avro: [{ n: 125 }, { n: null }], prices: [{ n: 1.25 }, { n: null }] },
+    { plain: [], avro: [], prices: [] },
+    { plain: null, avro: null, prices: null },
   ])
 })
