@@ -61,7 +61,7 @@ export async function mendCopiedIndexes(server: RuledServer): Promise<void> {
 async function rebuild(server: RuledServer, database: DatabaseRow, index: RelationRow): Promise<Outcome> {
   if (!index.index!.valid) return 'left'
   const name = nameOf(server.catalogs.catalog(database.oid), index)
-  const session = server.openWorker(database.oid, 'index rebuilder')
+  const session = server.openRebuilder(database.oid)
   try {
     // A prepared transaction may hold its table, and nobody could end it meanwhile.
     await session.query(`SET lock_timeout = 1; REINDEX INDEX ${name}`, workerSink(session))

@@ -519,8 +519,14 @@ class Node implements EmbeddedDatabase, Server {
     return new ClientSession(this, { pid, secret, ...identity }, new SessionSettings(settings))
   }
 
+  openRebuilder(database: Oid): ClientSession {
+    const { settings = [] } = [...this.catalogs.catalog(NO_DATABASE).databases()].find(({ oid }) => oid === database)!
+    const defaults = settings.map((setting): Layer => [...cut(setting), { source: 'database' }])
+    return this.openWorker(database, 'index rebuilder', defaults)
+  }
+
   /** For work that the server does by itself, with everybody's rights and no limits. */
-  openWorker(database: Oid, worker: string): ClientSession {
+  openWorker(database: Oid, worker: string, defaults: readonly Layer[] = []): ClientSession {
     const role = this.catalogs.catalog(NO_DATABASE).role(BOOTSTRAP_SUPERUSER)
     invariant(role !== undefined, 'the first superuser is always there')
     const options: ConnectOptions = {
@@ -534,6 +540,7 @@ class Node implements EmbeddedDatabase, Server {
     }
     const settings = [
       ...this.#options.settings,
+      ...defaults,
       ...WORKER_SETTINGS,
       ['session_authorization', role.name, OVERRIDE] as const,
     ]

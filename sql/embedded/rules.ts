@@ -10,7 +10,6 @@ import type { Oid } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'
 import { NO_DATABASE } from '../catalog/builtin/bootstrap.ts'
 import type { Catalog, DatabaseRow, RelationRow } from '../catalog/catalog.ts'
-import { LANGUAGE } from '../catalog/languages.ts'
 import type { Editor } from '../catalog/store/editor.ts'
 import type { CatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
@@ -23,9 +22,10 @@ import type { ClientSession } from '../session/client-session.ts'
 import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { asksForCollation } from '../types/text/collator.ts'
+import { powerUsers } from './power-users.ts'
 
 /** Whether an expression's part may answer otherwise since then. */
-type Rule = (catalog: Catalog, part: Expression) => boolean
+type Rule = (catalog: Catalog, part: Expression, powers: ReadonlySet<Oid>) => boolean
 
 const FLOATS: ReadonlySet<Oid> = new Set([OID.float4, OID.float8])
 const FIRST_USER_OID = 16384
@@ -43,20 +43,16 @@ const RULES: readonly Rule[] = [
       row.source,
     )
   },
-  // Since Node.js 26: powers of floats are the C library's, and another in the last place for one in ten. A body may call them.
-  (catalog, part) => {
-    const row = part.kind === 'call' ? catalog.function(part.function) : undefined
-    if (row === undefined) return false
-    const hasBody = row.language === LANGUAGE.sql || row.language === LANGUAGE.plpgsql
-    return row.source === 'dpow' || (row.oid >= FIRST_USER_OID && hasBody)
-  },
+  // Since Node.js 26: powers of floats are the C library's, and another in the last place for one in ten.
+  (catalog, part, powers) =>
+    part.kind === 'call' && (catalog.function(part.function)?.source === 'dpow' || powers.has(part.function)),
 ]
 
 export interface RuledServer {
   readonly kv: Kv
   readonly catalogs: CatalogStore
-  /** A session that no client has. */
-  openWorker(database: Oid, name: string): ClientSession
+  /** A session that no client has, with the database's own settings: functions in indexes may go by them. */
+  openRebuilder(database: Oid): ClientSession
   log(level: 'info' | 'warn' | 'error', message: string, fields: Record<string, unknown>): void
 }
 
@@ -110,8 +106,9 @@ function* withKeyCollations(catalog: CatalogView): Iterable<RelationRow> {
 async function follow(server: RuledServer, { oid: database, name, rules = 0 }: DatabaseRow): Promise<boolean> {
   const catalog = server.catalogs.catalog(database)
   const missed = RULES.slice(rules)
+  const powers = powerUsers(catalog)
   const isOld = (e: Expression | undefined): boolean =>
-    e !== undefined && some(e, (part) => missed.some((rule) => rule(catalog, part)))
+    e !== undefined && some(e, (part) => missed.some((rule) => rule(catalog, part, powers)))
   const relations = [...catalog.ownAll('relation')]
   const indexes = relations.filter(
     ({ index }) =>
@@ -133,11 +130,11 @@ async function follow(server: RuledServer, { oid: database, name, rules = 0 }: D
   return isDone
 }
 
-/** A lock, or a want of room or memory. */
-const PASSING = /^(55P03|53|58)/
+/** A lock, a want of room or memory, a range that moves or has no leader. */
+const PASSING = /^(08|40|53|55006|55P03|57|58)/
 
 async function rebuild(server: RuledServer, database: Oid, name: string, index: string): Promise<boolean> {
-  const session = server.openWorker(database, 'index rebuilder')
+  const session = server.openRebuilder(database)
   try {
     // A prepared transaction may hold its table, and nobody could end it meanwhile.
     await session.query('SET lock_timeout = 1', workerSink(session))

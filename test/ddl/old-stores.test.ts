@@ -178,7 +178,8 @@ id|s
 })
 
 // Written under Node.js 20. `plain`, `parted` and `held` have x from 1 to 300 and an index on power(x, 0.7); `plain` also one on
-// damped(x), a function in PL/pgSQL with that power. The transaction 'open' is prepared, and has added a NULL to `held`.
+// damped(x), which finds a function with that power by the database's search_path. `moments` has 96 hours and an index on
+// day_of(at), made in Tokyo's time zone. The transaction 'open' is prepared, and has added a NULL to `held`.
 test('indexes on powers, one of them beside a prepared transaction', async () => {
   const folder = unpacked('old-powers')
   const found = (table: string, key = 'power(?, 0.7)'): string =>
@@ -192,8 +193,14 @@ test('indexes on powers, one of them beside a prepared transaction', async () =>
     expect(text).not.toContain('ERROR')
     return Array.from(text.matchAll(/^count\n(\d+)/gm), ([, count]) => count!)
   }
-  const first = await counts(found('plain'), found('plain', 'damped(?)'), found('parted'), "commit prepared 'open';")
-  expect(first).toEqual(['300', '300', '300'])
+  const first = await counts(
+    found('plain'),
+    found('plain', 'damped(?)'),
+    found('parted'),
+    "select count(*) from moments where day_of(at) = '2024-01-02' and at < '2024-01-02 00:00Z';",
+    "commit prepared 'open';",
+  )
+  expect(first).toEqual(['300', '300', '300', '9'])
   expect(await counts(found('held'))).toEqual(['300'])
 })
 
