@@ -19,14 +19,16 @@ afterAll(async () => {
 })
 
 /** Each different answer to `query`, or SQLSTATE, with the first change that has led to it. */
-async function outcomes(table: string, query: string): Promise<Map<string, string>> {
+async function outcomes(table: string, query: string, withFooter = true): Promise<Map<string, string>> {
   const whole = readFileSync(file)
   const found = new Map<string, string>()
-  for (let at = 0; at < whole.length; at++)
+  const end = withFooter ? whole.length : whole.length - 8 - whole.readUInt32LE(whole.length - 8)
+  for (let at = 0; at < end; at++)
     for (const bit of [1, 2, 16]) {
       writeFileSync(file, whole.with(at, whole[at]! ^ bit))
       const outcome = await db.execute(`COPY ${table} FROM '${file}' (FORMAT parquet)`).then(
-        async () => JSON.stringify(await db.query(`WITH loaded AS (DELETE FROM ${table} RETURNING *) ${query}`)),
+        async () =>
+          JSON.stringify(await db.query(`WITH loaded AS (DELETE FROM ${table.split(' ')[0]} RETURNING *) ${query}`)),
         ({ code }) => code,
       )
       if (!found.has(outcome)) found.set(outcome, `bit ${bit} of byte ${at}`)
@@ -133,4 +135,35 @@ test("lists and decimals that have only a logical type, and Avro's lists of stru
     { plain: [], avro: [], prices: [] },
     { plain: null, avro: null, prices: null },
   ])
+})
+
+async function fromDuckDb(query: string): Promise<void> {
+  const instance = await DuckDBInstance.create(':memory:')
+  const connection = await instance.connect()
+  await connection.run(`COPY (${query}) TO '${file}' (COMPRESSION uncompressed)`)
+  connection.closeSync()
+  instance.closeSync()
+}
+
+test('fields of a struct that disagree on the list round them', async () => {
+  await fromDuckDb(`FROM (VALUES ([{a: 1, b: 1}, {a: 1, b: 1}]), (NULL), ([]), ([NULL]), ([{a: 1, b: 1}])) v(list)`)
+  await db.execute('CREATE TABLE pairs (list jsonb, id serial)')
+  const shapes = `SELECT regexp_replace(list::text, '[{][^}]*[}]', '{}', 'g') AS list FROM loaded ORDER BY id`
+  // A changed footer may describe another type.
+  const found = await outcomes('pairs (list)', shapes, false)
+  const whole = ['[{}, {}]', null, '[]', '[null]', '[{}]'].map((list) => ({ list }))
+  expect(found.delete(JSON.stringify(whole))).toBe(true)
+  expect([...found]).toEqual([['22P04', expect.any(String)]])
+})
+
+test('names that an object would lose', async () => {
+  await db.execute('CREATE TABLE named (v json)')
+  const load = () => db.execute(`COPY named FROM '${file}' (FORMAT parquet)`)
+  await fromDuckDb(`SELECT MAP {'__proto__': 1, 'a': 2} AS v`)
+  await load()
+  expect(await db.query('SELECT v::text FROM named')).toEqual([{ v: '{"__proto__":1,"a":2}' }])
+  for (const struct of [`{'__proto__': 1}`, `{'a.b': 1, a: {b: 2}}`]) {
+    await fromDuckDb(`SELECT ${struct} AS v`)
+    await expect(load()).rejects.toThrow(/a field named v\..* cannot be read/)
+  }
 })

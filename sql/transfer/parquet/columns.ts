@@ -5,7 +5,6 @@
 
 import { gunzipSync } from 'node:zlib'
 import type { AsyncBuffer, CompressionCodec, Compressors, DecodedArray, RowGroup, SchemaTree } from 'hyparquet'
-import { assembleColumn } from 'hyparquet/src/assemble.js'
 import { readPage } from 'hyparquet/src/column.js'
 import { convert, DEFAULT_PARSERS } from 'hyparquet/src/convert.js'
 import { isFlatColumn } from 'hyparquet/src/schema.js'
@@ -13,6 +12,7 @@ import { readVarInt } from 'hyparquet/src/thrift.js'
 import type { AsyncPages, ColumnDecoder, Levels, PageResult } from 'hyparquet/src/types.js'
 import { flatten } from 'hyparquet/src/utils.js'
 import { compressors } from 'hyparquet-compressors'
+import { assembled, type LeafPages } from './assemble.ts'
 import { PARSERS } from './nested.ts'
 import { type Checked, checkNullCount, checkPages, readerOf } from './pages.ts'
 
@@ -44,7 +44,7 @@ export async function columnValues(
   writer: string | undefined,
 ): Promise<DecodedArray> {
   const rows = Number(group.num_rows)
-  const leaves = new Map<string, AsyncPages>()
+  const leaves: LeafPages[] = []
   for (const [place, schemaPath] of paths.entries()) {
     if (schemaPath[1] !== column) continue
     const { element, path } = schemaPath.at(-1)!
@@ -57,12 +57,10 @@ export async function columnValues(
     const decoder = { pathInSchema: path, type, element, schemaPath, codec, parsers, compressors: once, utf8: false }
     const { nulls, pages } = checkPages(bytes, chunk, decoder, rows)
     checkNullCount(nulls, chunk, decoder, writer)
-    leaves.set(path.join('.'), decoded(pages, decoder))
+    leaves.push({ schemaPath, pages: decoded(pages, decoder) })
   }
-  const flat = paths.some((path) => path[1] === column && isFlatColumn(path))
-    ? leaves.get(column.element.name)
-    : undefined
-  const whole = flat === undefined ? assembleColumn(column, leaves, parsers, 0, rows) : flatten(flat.data)
+  if (!isFlatColumn(leaves[0]?.schemaPath ?? [])) return assembled(column, leaves, parsers, rows)
+  const whole = flatten(leaves[0]!.pages.data)
   if (whole.length !== rows) throw new Error('values are missing')
   return whole
 }

@@ -17,6 +17,10 @@ class JsonText {
   }
 }
 
+/** An object takes no such property, so as a map's key it goes by another name meanwhile. */
+export const PROTO = '__proto__'
+export const PROTO_KEY = `\ud800${PROTO}`
+
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 const infinity = (sign: bigint | number): string => (sign > 0 ? 'infinity' : '-infinity')
 
@@ -97,7 +101,7 @@ function objectOf(object: object, tree: SchemaTree | undefined): string {
 function keyOf(name: string, element: SchemaElement): string {
   if (element.type === undefined && name.includes('[object Object]'))
     throw notSupported('a Parquet map whose keys are structs or maps')
-  if (!isRaw(element)) return name
+  if (!isRaw(element)) return name === PROTO_KEY ? PROTO : name
   return numberOf(element.type!.startsWith('INT') ? BigInt(name) : Uint8Array.from(name.split(','), Number), element)
 }
 
