@@ -7,7 +7,7 @@ export interface Grammar {
   _wasm_parse_query_raw(text: number): number
   _wasm_free_parse_result(result: number): void
   _wasm_normalize_query(text: number): number
-  _wasm_free_string(text: number): void
+  _wasm_free_detailed_result(result: number): void
 }
 export type GrammarFactory = (options: {
   instantiateWasm(

@@ -114,8 +114,8 @@ export function normalize(sql: string): string {
   if (module === undefined || sql.includes('\0')) return sql
   const disguised = disguiseLaterWords(sql)
   try {
-    const answer = answered(module, (text) => module._wasm_normalize_query(text), disguised?.sql ?? sql)
-    if (/^(syntax error|deparse error|ERROR)/.test(answer)) return sql
+    const answer = normalizedBy(module, disguised?.sql ?? sql)
+    if (answer === undefined) return sql
     return disguised?.reveal(answer) ?? answer
   } catch {
     // Nested too deeply: the instance may answer wrongly from now on.
@@ -124,15 +124,20 @@ export function normalize(sql: string): string {
   }
 }
 
-/** What a function from text to text says. */
-function answered(module: Grammar, ask: (text: number) => number, question: string): string {
-  const bytes = Buffer.from(`${question}\0`)
+/** In the library's result: whether it failed, and its text. */
+const FAILED_AT = 0
+const TEXT_AT = 28
+
+function normalizedBy(module: Grammar, sql: string): string | undefined {
+  const bytes = Buffer.from(`${sql}\0`)
   const text = module._malloc(bytes.length)
   module.HEAPU8.set(bytes, text)
-  const result = ask(text)
-  const answer = module.UTF8ToString(result)
+  const result = module._wasm_normalize_query(text)
   module._free(text)
-  module._wasm_free_string(result)
+  if (result === 0) return undefined
+  const words = new Uint32Array(module.HEAPU8.buffer, result >>> 0)
+  const answer = words[FAILED_AT / 4] === 0 ? module.UTF8ToString(words[TEXT_AT / 4]!) : undefined
+  module._wasm_free_detailed_result(result)
   return answer
 }
 
@@ -153,6 +158,8 @@ function split(sql: string, { stmts: statements = [] }: Tree): ParsedStatement[]
 
 /** libpg-query gives no SQLSTATE: the grammar's own errors that are not 42601. */
 const CODES: readonly (readonly [RegExp, string])[] = [
+  [/^stack depth limit exceeded/, '54001'],
+  [/^out of memory/, '53200'],
   [/^frame (start|end)/, '42P20'],
   [/^role name .* is reserved|cannot be used as a role name here/, '42939'],
   [/^column number must be in range|^precision for type/, '22023'],

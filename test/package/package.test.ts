@@ -208,8 +208,15 @@ test('a query', async () => {
   await db.close()
 }, 0)`
   writeFileSync(join(home, 'own.test.ts'), program)
-  const args = [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals', '--reporter=json']
-  expect(JSON.parse(execFileSync(process.execPath, args, { cwd: home, encoding: 'utf8' })).numPassedTests).toBe(1)
+  const args = [
+    join(ROOT, 'node_modules/vitest/vitest.mjs'),
+    'run',
+    '--globals',
+    '--reporter=json',
+    '--outputFile=own.json',
+  ]
+  execFileSync(process.execPath, args, { cwd: home })
+  expect(JSON.parse(readFileSync(join(home, 'own.json'), 'utf8')).numPassedTests).toBe(1)
 })
 
 test('a stranger who may write nothing but the store starts it, and all parts of it are there', async () => {
