@@ -15,6 +15,7 @@
 import { totalmem } from 'node:os'
 import { getHeapStatistics, setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
+import { resourceLimits } from 'node:worker_threads'
 import { sqlError } from './error.ts'
 
 const FULL_FROM = 0.8
@@ -25,7 +26,7 @@ const SCARCE_FROM = 0.5
 const TAKEN_UP_TO = 0.75
 const MB = 2 ** 20
 /** The limit includes what young objects have; they do not stay there. */
-const YOUNG_BYTES = youngBytes(Math.min(totalmem(), process.constrainedMemory() || Infinity))
+const YOUNG_BYTES = youngBytes()
 /** V8's limit is one of pages, and texts of 100 kB leave up to a third of each empty. */
 const WASTE_MAX = 1.5
 /** Pages have gaps that can be used again, so they count a little less. */
@@ -46,8 +47,10 @@ export interface SharedHeaps {
 }
 let shared: SharedHeaps | undefined
 
-/** V8 does not tell: three spaces, each a 128th of the memory as a power of two, from 2 to 32 MB. */
-function youngBytes(memory: number): number {
+/** Only other threads are told. The first has three spaces, each a 128th of the memory as a power of two, from 2 to 32 MB. */
+function youngBytes(): number {
+  if (resourceLimits.maxYoungGenerationSizeMb !== undefined) return resourceLimits.maxYoungGenerationSizeMb * MB
+  const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity)
   return 3 * Math.min(32 * MB, Math.max(2 * MB, 2 ** Math.ceil(Math.log2(memory / 128))))
 }
 

@@ -57,6 +57,7 @@ export const setFlagsFromString = (): void => {}
 
 // worker_threads
 export const MessageChannel = globalThis.MessageChannel
+export const resourceLimits = {}
 
 // zlib
 const SUMS = Uint32Array.from({ length: 256 }, (_, byte) => {
