@@ -39,6 +39,8 @@ export function createCertificate(
   const authority = new X509Certificate(readFileSync(certificateFile))
   const key = createPrivateKey(readFileSync(keyFile))
   if (!authority.checkPrivateKey(key)) throw new CertificateError(`${keyFile} is not the key of ${certificateFile}`)
+  // Where `toLegacyObject` is the first to load Node's TLS, it leaves that without `createSecureContext` (Node.js 26.15).
+  process.getBuiltinModule('node:tls')
   const issuer = { name: authority.toLegacyObject().subject.CN as string, key }
   const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' })
   const which: Pick<CertificateRequest, 'subject' | 'purpose' | 'hosts'> =
