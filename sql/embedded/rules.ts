@@ -22,10 +22,9 @@ import type { ClientSession } from '../session/client-session.ts'
 import { SqlError } from '../types/error.ts'
 import { OID } from '../types/oids.ts'
 import { asksForCollation } from '../types/text/collator.ts'
-import { powerUsers } from './power-users.ts'
 
 /** Whether an expression's part may answer otherwise since then. */
-type Rule = (catalog: Catalog, part: Expression, powers: ReadonlySet<Oid>) => boolean
+type Rule = (catalog: Catalog, part: Expression) => boolean
 
 const FLOATS: ReadonlySet<Oid> = new Set([OID.float4, OID.float8])
 const FIRST_USER_OID = 16384
@@ -43,9 +42,6 @@ const RULES: readonly Rule[] = [
       row.source,
     )
   },
-  // Since Node.js 26: powers of floats are the C library's, and another in the last place for one in ten.
-  (catalog, part, powers) =>
-    part.kind === 'call' && (catalog.function(part.function)?.source === 'dpow' || powers.has(part.function)),
 ]
 
 export interface RuledServer {
@@ -106,9 +102,8 @@ function* withKeyCollations(catalog: CatalogView): Iterable<RelationRow> {
 async function follow(server: RuledServer, { oid: database, name, rules = 0 }: DatabaseRow): Promise<boolean> {
   const catalog = server.catalogs.catalog(database)
   const missed = RULES.slice(rules)
-  const powers = powerUsers(catalog)
   const isOld = (e: Expression | undefined): boolean =>
-    e !== undefined && some(e, (part) => missed.some((rule) => rule(catalog, part, powers)))
+    e !== undefined && some(e, (part) => missed.some((rule) => rule(catalog, part)))
   const relations = [...catalog.ownAll('relation')]
   const indexes = relations.filter(
     ({ index }) =>

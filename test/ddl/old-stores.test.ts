@@ -4,7 +4,10 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { NO_DATABASE } from '../../sql/catalog/builtin/bootstrap.ts'
 import { openDatabase } from '../../sql/embedded/database.ts'
+import { change, type RuledServer } from '../../sql/embedded/rules.ts'
+import { workerSink } from '../../sql/routines/silent-sink.ts'
 import type { Cluster } from '../../sql/session/nodes/cluster.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
@@ -177,31 +180,46 @@ id|s
 `)
 })
 
-// Written under Node.js 20. `plain`, `parted` and `held` have x from 1 to 300 and an index on power(x, 0.7); `plain` also one on
-// damped(x), which finds a function with that power by the database's search_path. `moments` has 96 hours and an index on
-// day_of(at), made in Tokyo's time zone. The transaction 'open' is prepared, and has added a NULL to `held`.
-test('indexes on powers, one of them beside a prepared transaction', async () => {
+// Written under Node.js 20. `plain` and `parted` have x from 1 to 300 and an index on power(x, 0.7); `plain` also one on damped(x),
+// which finds a function with that power by the database's search_path. The transaction 'open' is prepared.
+const found = (table: string, key = 'power(?, 0.7)'): string =>
+  `select count(*) from generate_series(1, 300) n where exists (select from ${table} where ${key.replace('?', 'x')} = ${key.replace('?', 'n::float8')} offset 0);`
+
+test('indexes on powers find their rows under another Node.js', async () => {
+  const script = ['set enable_seqscan = off;', found('plain'), found('plain', 'damped(?)'), found('parted'), '']
+  expect((await answers('old-powers', script.join('\n'))).match(/^count\n\d+/gm)).toEqual(Array(3).fill('count\n300'))
+})
+
+test("an index is built again under its database's settings, and not while a prepared transaction holds it", async () => {
   const folder = unpacked('old-powers')
-  const found = (table: string, key = 'power(?, 0.7)'): string =>
-    `select count(*) from generate_series(1, 300) n where exists (select from ${table} where ${key.replace('?', 'x')} = ${key.replace('?', 'n::float8')} offset 0);`
-  const counts = async (...statements: string[]): Promise<string[]> => {
-    const server = await openFolder(folder)
-    const session = await server.connect()
-    const text = await runScript(session, ['set enable_seqscan = off;', ...statements, ''].join('\n'))
+  const start = async (sql: string, andThen?: (server: RuledServer) => Promise<void>): Promise<string[]> => {
+    const engine = openRocksEngine({ path: folder })
+    const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
+    const logged: string[] = []
+    const note = (_: unknown, message = ''): void => void logged.push(message)
+    const options = {
+      osUser: 'someone',
+      settings: new Map([['max_prepared_transactions', '2']]),
+      log: { info: note, warn: note, error: note },
+    }
+    const database = await openDatabase(kv, options)
+    const server = database as unknown as RuledServer
+    const session = server.openRebuilder(postgres(server).oid)
+    await session.query(sql, workerSink(session))
     await session.close()
-    await server.close()
-    expect(text).not.toContain('ERROR')
-    return Array.from(text.matchAll(/^count\n(\d+)/gm), ([, count]) => count!)
+    await andThen?.(server)
+    await database.close(0)
+    await kv.close()
+    return logged.filter((line) => line.includes('plain_damped_idx"') && !line.includes('REINDEX INDEX'))
   }
-  const first = await counts(
-    found('plain'),
-    found('plain', 'damped(?)'),
-    found('parted'),
-    "select count(*) from moments where day_of(at) = '2024-01-02' and at < '2024-01-02 00:00Z';",
-    "commit prepared 'open';",
+  const postgres = ({ catalogs }: RuledServer) =>
+    [...catalogs.catalog(NO_DATABASE).databases()].find(({ name }) => name === 'postgres')!
+  await start("begin; insert into plain values (null); prepare transaction 'late'", (server) =>
+    change(server, NO_DATABASE, (editor) => editor.put('database', { ...postgres(server), rules: 0 })),
   )
-  expect(first).toEqual(['300', '300', '300', '9'])
-  expect(await counts(found('held'))).toEqual(['300'])
+  expect(await start("commit prepared 'late'")).toEqual([expect.stringContaining('could not build')])
+  expect(await start('select')).toEqual([expect.stringContaining('was built again')])
+  expect(await start('select')).toEqual([])
 })
 
 test('a replica leaves those indexes to its primary', async () => {

@@ -9,6 +9,7 @@ import { bound, type FunctionBody, type FunctionTable, scalar } from '../functio
 import { comparedBy, comparisons } from '../misc/comparison.ts'
 import type { Type } from '../type.ts'
 import type { Value } from '../value.ts'
+import { floatPower } from './float-power.ts'
 import { float4ToText, float8ToText, parseFloat4, parseFloat8 } from './float-text.ts'
 import { divisionByZero, roundHalfEven } from './int.ts'
 import { wrongBinaryLength } from './integer.ts'
@@ -177,7 +178,7 @@ function dpow(a: number, b: number): number {
     throw sqlError('2201F', 'a negative number raised to a non-integer power yields a complex result')
   }
   if (isInfinite(b) && (a === 1 || a === -1)) return 1
-  const r = a ** b
+  const r = floatPower(a, b)
   if (isInfinite(r) && !isInfinite(a) && !isInfinite(b)) throw overflow()
   if (r === 0 && a !== 0 && !isInfinite(a) && !isInfinite(b)) throw underflow()
   return r

@@ -51,21 +51,12 @@ function fromHex(text: string): Bytes {
   }
   if (text.length % 2 === 0 && !/[^0-9a-fA-F]/.test(text)) return own(Buffer.from(text, 'hex'))
   const digits = text.replace(/[ \n\t\r]/g, '')
-  const bad = noDigit(text)
-  if (bad !== undefined) throw sqlError('22023', `invalid hexadecimal digit: "${bad}"`)
-  if (digits.length % 2 === 1) throw sqlError('22023', 'invalid hexadecimal data: odd number of digits')
-  return own(Buffer.from(digits, 'hex'))
-}
-
-/** The first character that stands where a digit has to. White space may stand between pairs. */
-function noDigit(text: string): string | undefined {
-  for (let at = 0, isInPair = false; at < text.length; at++) {
-    const code = text.charCodeAt(at)
-    const letter = code | 0x20
-    if ((code >= 0x30 && code <= 0x39) || (letter >= 0x61 && letter <= 0x66)) isInPair = !isInPair
-    else if (isInPair || !' \n\t\r'.includes(text[at]!)) return String.fromCodePoint(text.codePointAt(at)!)
+  if (!HEX_PAIRS.test(digits)) {
+    const bad = /[^0-9a-fA-F \n\t\r]/u.exec(text)
+    if (bad !== null) throw sqlError('22023', `invalid hexadecimal digit: "${bad[0]}"`)
+    throw sqlError('22023', 'invalid hexadecimal data: odd number of digits')
   }
-  return undefined
+  return own(Buffer.from(digits, 'hex'))
 }
 
 /** A long text that is nothing but pairs of digits; undefined for others. */
