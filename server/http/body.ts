@@ -2,13 +2,30 @@
 import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders } from 'node:http'
 import { sqlError } from '../../sql/types/error.ts'
+import { checkHeap } from '../../sql/types/heap.ts'
+import { decodeFrom } from '../../sql/types/text/encodings.ts'
 import { HttpError } from './errors.ts'
 
-/** Throws 22021, and 415. */
+const LARGE_BYTES = 1 << 20
+/** In the heap: the text, its strings and their copies on the way to a session, at two bytes a character; or JSON's lists and objects. */
+const EACH_BYTE = 6
+const EACH_MARK = 64
+const [BRACKET, BRACE] = [0x5b, 0x7b]
+
+/** It is read in one go, in which nobody looks at the heap. */
+function requireRoom(body: Buffer): void {
+  if (body.length < LARGE_BYTES) return
+  let marks = 0
+  for (let at = 0; at < body.length; at++) if (body[at] === BRACKET || body[at] === BRACE) marks++
+  checkHeap(Math.max(body.length * EACH_BYTE, marks * EACH_MARK))
+}
+
+/** Throws 22021, 53200 and 415. */
 export function textOf(body: Buffer, headers: IncomingHttpHeaders): string {
   const packing = headers['content-encoding']?.toLowerCase() ?? 'identity'
   if (packing !== 'identity' && packing !== '')
     throw new HttpError(415, '0A000', `a body with Content-Encoding: ${packing} is not supported`)
+  requireRoom(body)
   const charset = charsetOf(headers)
   if (charset !== undefined) return decoded(body, charset)
   if (!isUtf8(body)) throw sqlError('22021', 'the body is not UTF-8')
@@ -35,7 +52,8 @@ function decoded(body: Buffer, charset: string): string {
     const decoder = new TextDecoder(label, { fatal: true })
     // The web's names for Latin-1 all stand for windows-1252.
     if (decoder.encoding === 'windows-1252' && !charset.endsWith('1252')) return body.toString('latin1')
-    return decoder.decode(body)
+    // Node's decoder garbles the syllables that Windows adds to it.
+    return decoder.encoding === 'euc-kr' ? decodeFrom(body, 'UHC') : decoder.decode(body)
   } catch (error) {
     if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
     throw sqlError('22021', `the body is not ${charset}`)

@@ -157,6 +157,12 @@ test('other character sets have to be said', async () => {
   ])
   await expect(load(cyrillic)).rejects.toThrow('say which, as --encoding windows-1251')
   expect((await load(cyrillic, { encoding: 'windows-1251' })).rows).toEqual(['(Привет,1)'])
+  const korean = Buffer.from('name,n\n\x8c\x63\xb9\xe6,1\n', 'latin1')
+  for (const encoding of ['euc-kr', 'CP949']) expect((await load(korean, { encoding })).rows).toEqual(['(똠방,1)'])
+  for (const encoding of ['euc-kr', 'shift_jis'])
+    await expect(load(Buffer.from('name,n\na\x81\xffb,1\n', 'latin1'), { encoding })).rejects.toThrow(
+      `no characters of ${encoding}`,
+    )
   const damaged = Buffer.concat([Buffer.from('name,n\nZoë,1\n'), Buffer.from([0xe9]), Buffer.from(',1\n')])
   await expect(load(damaged)).rejects.toThrow('line 3 has a byte that is no UTF-8')
 })

@@ -1,5 +1,8 @@
 /** A text file as people save it, as text: its character set is found by its first bytes, or by what the bytes can be. */
 import { isAscii, isUtf8 } from 'node:buffer'
+import { entryOf } from '../../../sql/types/entry.ts'
+import { SqlError } from '../../../sql/types/error.ts'
+import { piecewiseDecoder } from '../../../sql/types/text/encodings.ts'
 import { ConfigError } from '../../config/config.ts'
 import { bytesOf, headOf } from '../file-bytes.ts'
 
@@ -38,7 +41,7 @@ export async function encodingOf(path: string): Promise<Encoding> {
     return 'windows-1252'
   }
   throw new ConfigError(
-    `line ${bad ?? line} has a byte that is no UTF-8, which other lines are in; say --encoding utf-8 or --encoding windows-1252`,
+    `line ${bad ?? line} has a byte that is no UTF-8, which other lines are in; say --encoding utf-8 to have such bytes replaced, or name the file's set, as --encoding windows-1252, gbk or euc-kr`,
   )
 }
 
@@ -98,9 +101,34 @@ export async function* textOf(
   encoding: Encoding,
   read: (bytes: number) => void = () => {},
 ): AsyncGenerator<string> {
-  const decoder = new TextDecoder(encoding)
-  for await (const piece of bytesOf(path, read)) {
-    yield decoder.decode(piece, { stream: true })
+  const decode = decoderOf(encoding)
+  try {
+    for await (const piece of bytesOf(path, read)) yield decode(piece)
+    yield decode(undefined)
+  } catch (error) {
+    const isInvalid =
+      error instanceof SqlError || (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA'
+    throw isInvalid ? new ConfigError(`${path} has bytes that are no characters of ${encoding}`) : error
   }
-  yield decoder.decode()
+}
+
+/** Windows' names that the web's list lacks. */
+const CODE_PAGES: Readonly<Record<string, string>> = {
+  cp874: 'windows-874',
+  cp932: 'shift_jis',
+  cp936: 'gbk',
+  cp949: 'euc-kr',
+  cp950: 'big5',
+}
+
+/** undefined ends the text. In Unicode what is no character is replaced; in an old set it means that the set is another. */
+function decoderOf(encoding: Encoding): (piece: Buffer | undefined) => string {
+  const { encoding: name } = new TextDecoder(entryOf(CODE_PAGES, encoding.toLowerCase()) ?? encoding)
+  if (name === 'euc-kr') {
+    // Windows saves UHC under that name, and Node's decoder garbles the syllables that it adds.
+    const decode = piecewiseDecoder('UHC')
+    return (piece) => decode(piece)?.toString() ?? ''
+  }
+  const decoder = new TextDecoder(name, { fatal: !name.startsWith('utf-') })
+  return (piece) => decoder.decode(piece, { stream: piece !== undefined })
 }
