@@ -60,6 +60,9 @@ export class Database extends Runner {
     return this.#closing
   }
 
+  /** For `await using`. */
+  readonly [Symbol.asyncDispose]: () => Promise<void> = () => this.close()
+
   async #close(): Promise<void> {
     const pool = this.pool as Pool
     const end = Date.now() + GRACE_MS

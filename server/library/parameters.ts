@@ -10,7 +10,7 @@ import { halfvecType } from '../../sql/types/vector/halfvec-type.ts'
 import { vectorType } from '../../sql/types/vector/vector-type.ts'
 
 type Queryable = Pick<pg.ClientBase, 'query'>
-type Floats = Float32Array | Float64Array
+type Floats = Float16Array | Float32Array | Float64Array
 type Numbers = readonly number[] | Floats
 /** It may be meant as a vector, or as an array of vectors. */
 export type List = Numbers | readonly (Numbers | null | undefined)[]
@@ -22,7 +22,7 @@ const DENSE_ARRAYS: readonly number[] = [OID.vectorArray, OID.halfvecArray]
 const FLOAT_ARRAYS: readonly number[] = [OID.float4Array, OID.float8Array]
 
 export const isFloats = (value: unknown): value is Floats =>
-  value instanceof Float32Array || value instanceof Float64Array
+  value instanceof Float32Array || value instanceof Float64Array || value instanceof Float16Array
 export const isNumbers = (value: unknown): value is Numbers =>
   isFloats(value) || (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
 const isList = (value: unknown): value is List =>

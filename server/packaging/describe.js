@@ -14,8 +14,12 @@ export async function describe(entries, folder) {
     const source = readFileSync(join(ROOT, file), 'utf8')
     const { outputText, diagnostics } = compiler.transpileDeclaration(source, { fileName: file, reportDiagnostics: true, compilerOptions })
     for (const { text } of diagnostics ?? []) throw new Error(`${file}: ${text}`)
+    // TypeScript 7.1 writes a member that a symbol names twice.
+    const once = outputText.replace(/^( +readonly \[Symbol\..*\n)((?: .*\n)*?)\1/m, '$2$1')
     // A program without @types/pg can do without the pool's type.
-    const text = outputText.replace(/^import .* from 'pg';$/m, '// @ts-ignore\n$&')
+    const own = once.replace(/^import .* from 'pg';$/m, '// @ts-ignore\n$&')
+    // TypeScript no longer reads @types/node unless it is named.
+    const text = /\bBuffer\b|asyncDispose/.test(own) ? `/// <reference types="node" />\n${own}` : own
     const described = join(folder, file.replace(/\.ts$/, '.d.ts'))
     mkdirSync(dirname(described), { recursive: true })
     writeFileSync(described, text)

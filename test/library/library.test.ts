@@ -850,3 +850,12 @@ test('a sort goes through files after another store of the program was closed an
   const sorted = 'SELECT md5(n::text) FROM generate_series(1, 20000) n ORDER BY 1 OFFSET 19999'
   expect(await db.query(`SET work_mem = '64kB'; ${sorted}`)).toHaveLength(1)
 })
+
+test('halves go as a vector, and `await using` closes', async () => {
+  const opened = await Database.open(':memory:')
+  {
+    await using db = opened
+    expect(await db.query('SELECT $1::halfvec::text AS v', [Float16Array.of(1.5, -2)])).toEqual([{ v: '[1.5,-2]' }])
+  }
+  await expect(opened.query('SELECT 1')).rejects.toThrow(/closed|end/)
+})
