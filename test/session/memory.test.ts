@@ -29,6 +29,10 @@ test.each([
   `to_json(repeat('a"', 4000000)) #>> '{}'`,
   `row(repeat('"', 3999998))::text`,
   `array[repeat('"', 3999998)]::text`,
+  `quote_ident(repeat('"', 3999999))`,
+  `like_escape(repeat('\\', 4000000), '#')`,
+  `like_escape(repeat('\\', 4000000), '')`,
+  `similar_to_escape(repeat('%', 3999997))`,
   `unaccent(repeat('aaaé', 2000000))`,
 ])('millions of characters are replaced in little memory: %s', async (text) => {
   await large.query('create extension if not exists unaccent')
@@ -42,6 +46,7 @@ test.each([
   'select cardinality(array_agg(upper(repeat(md5(g::text), 2750)))) from generate_series(1, 5000) g',
   'do $$ declare a text[]; begin for i in 1..100000 loop a[i] = upper(repeat(md5(i::text), 1000)); end loop; end $$',
   "select npoints(polygon(10000000, circle '<(0,0),1>'))",
+  "select numnode(websearch_to_tsquery(repeat('cat ', 3000000)))",
 ])('%s', async (sql) => {
   const process = server.pid
   let isOver = false

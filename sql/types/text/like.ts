@@ -10,6 +10,7 @@ import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
 import { widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
+import { doubled, Pieces, STRING_MAX } from './long.ts'
 import { type Sought, storedLike } from './stored-like.ts'
 
 type Matcher = (s: string) => boolean
@@ -158,21 +159,21 @@ const bytesText = (b: Uint8Array): string => Buffer.from(b.buffer, b.byteOffset,
 
 /** LIKE … ESCAPE: the pattern with backslash as its escape. */
 function likeEscape(pattern: string, escapeText: string): string {
-  if (escapeText === '') return pattern.replaceAll('\\', '\\\\')
+  if (escapeText === '') return doubled(pattern, '\\')
   if ([...escapeText].length > 1) throw invalidEscape()
   if (escapeText === '\\') return pattern
-  let out = ''
+  const out = new Pieces(STRING_MAX)
   let escaped = false
   for (const c of pattern) {
     if (c === escapeText && !escaped) {
-      out += '\\'
+      out.add('\\')
       escaped = true
     } else {
-      out += c === '\\' && !escaped ? '\\\\' : c
+      out.add(c === '\\' && !escaped ? '\\\\' : c)
       escaped = false
     }
   }
-  return out
+  return out.text()
 }
 
 export const invalidEscape = () =>

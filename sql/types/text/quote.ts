@@ -23,9 +23,7 @@ export const quoteIdent = (name: string): string => quoteName(name, present.quot
 
 /** Whatever the session prefers. */
 export const quoteName = (name: string, isAlways = false): string =>
-  !isAlways && PLAIN_IDENTIFIER.test(name) && !KEYWORDS_THAT_NEED_QUOTES.has(name)
-    ? name
-    : `"${name.replaceAll('"', '""')}"`
+  !isAlways && PLAIN_IDENTIFIER.test(name) && !KEYWORDS_THAT_NEED_QUOTES.has(name) ? name : `"${doubled(name, '"')}"`
 
 export function quoteLiteral(text: string): string {
   const quoted = `'${doubled(text, "'")}'`

@@ -9,7 +9,7 @@ import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { apart, charIndex, unitOffset } from './chars.ts'
 import { invalidEscape } from './like.ts'
-import { Pieces } from './long.ts'
+import { Pieces, STRING_MAX } from './long.ts'
 import { type Match, matches, parseFlags, type Regex, regex } from './regex.ts'
 
 const matchesRegex = (s: string, pattern: string): boolean => regex(pattern).test(s)
@@ -181,7 +181,8 @@ function substringOf(s: string, pattern: string): string | null {
 function similarEscape(pattern: string, escapeText: string | undefined): string {
   if (escapeText !== undefined && [...escapeText].length > 1) throw invalidEscape()
   const mark = escapeText === undefined ? '\\' : escapeText === '' ? undefined : escapeText
-  let out = '^(?:'
+  const out = new Pieces(STRING_MAX)
+  out.add('^(?:')
   let escaped = false
   let quotes = 0
   let depth = 0 // of brackets; [:alpha:] nests
@@ -193,26 +194,27 @@ function similarEscape(pattern: string, escapeText: string | undefined): string 
         if (quotes === 2) {
           throw sqlError('2200C', 'SQL regular expression may not contain more than two escape-double-quote separators')
         }
-        out += quotes++ === 0 ? '){1,1}?(' : '){1,1}(?:'
+        out.add(quotes++ === 0 ? '){1,1}?(' : '){1,1}(?:')
       } else {
-        out += `\\${c}`
+        out.add(`\\${c}`)
         place = 3
       }
     } else if (c === mark) escaped = true
     else if (depth > 0) {
-      out += c === '\\' ? '\\\\' : c
+      out.add(c === '\\' ? '\\\\' : c)
       if (c === ']' && place > 2) depth--
       else {
         if (c === '[') depth++
         place = c === '^' ? place + 1 : 3
       }
     } else if (c === '[') {
-      out += c
+      out.add(c)
       depth = 1
       place = 1
-    } else out += SIMILAR[c] ?? c
+    } else out.add(SIMILAR[c] ?? c)
   }
-  return `${out})$`
+  out.add(')$')
+  return out.text()
 }
 const SIMILAR: Readonly<Record<string, string>> = {
   '%': '.*',

@@ -4,6 +4,7 @@
  * whoever calls. Operators bind as `!` before `<->` before `&` before `|`.
  * https://www.postgresql.org/docs/15/textsearch-controls.html
  */
+import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { TsQuery } from '../value.ts'
 import { isDigit, isLetter, isSpaceAt } from './characters.ts'
@@ -232,6 +233,7 @@ function readLevel(next: () => Token, stack: Draft[], whole: string, meaning: Op
     }
   }
   for (;;) {
+    passNode()
     const token = next()
     switch (token.kind) {
       case 'operand':
