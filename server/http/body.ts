@@ -3,20 +3,25 @@ import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders } from 'node:http'
 import { sqlError } from '../../sql/types/error.ts'
 import { checkHeap } from '../../sql/types/heap.ts'
-import { decodeFrom } from '../../sql/types/text/encodings.ts'
+import { charsetNamed, decoderOf } from '../charsets.ts'
 import { HttpError } from './errors.ts'
 
 const LARGE_BYTES = 1 << 20
 /** In the heap: the text, its strings and their copies on the way to a session, at two bytes a character; or JSON's lists and objects. */
 const EACH_BYTE = 6
 const EACH_MARK = 64
-const [BRACKET, BRACE] = [0x5b, 0x7b]
+const [QUOTE, BACKSLASH, BRACKET, BRACE] = [0x22, 0x5c, 0x5b, 0x7b]
 
 /** It is read in one go, in which nobody looks at the heap. */
-function requireRoom(body: Buffer): void {
+function requireRoom(body: Buffer, isOfJson: boolean): void {
   if (body.length < LARGE_BYTES) return
   let marks = 0
-  for (let at = 0; at < body.length; at++) if (body[at] === BRACKET || body[at] === BRACE) marks++
+  for (let at = 0, isInText = false; isOfJson && at < body.length; at++) {
+    const byte = body[at]
+    if (byte === QUOTE) isInText = !isInText
+    else if (byte === BACKSLASH) at++
+    else if (!isInText && (byte === BRACKET || byte === BRACE)) marks++
+  }
   checkHeap(Math.max(body.length * EACH_BYTE, marks * EACH_MARK))
 }
 
@@ -25,7 +30,7 @@ export function textOf(body: Buffer, headers: IncomingHttpHeaders): string {
   const packing = headers['content-encoding']?.toLowerCase() ?? 'identity'
   if (packing !== 'identity' && packing !== '')
     throw new HttpError(415, '0A000', `a body with Content-Encoding: ${packing} is not supported`)
-  requireRoom(body)
+  requireRoom(body, isJson(headers['content-type']))
   const charset = charsetOf(headers)
   if (charset !== undefined) return decoded(body, charset)
   if (!isUtf8(body)) throw sqlError('22021', 'the body is not UTF-8')
@@ -49,11 +54,11 @@ function decoded(body: Buffer, charset: string): string {
   // Without a mark that says otherwise, Node takes UTF-16 for little-endian.
   const label = charset === 'utf-16' && body[0] === 0xfe ? 'utf-16be' : charset
   try {
-    const decoder = new TextDecoder(label, { fatal: true })
+    const name = charsetNamed(label)
     // The web's names for Latin-1 all stand for windows-1252.
-    if (decoder.encoding === 'windows-1252' && !charset.endsWith('1252')) return body.toString('latin1')
-    // Node's decoder garbles the syllables that Windows adds to it.
-    return decoder.encoding === 'euc-kr' ? decodeFrom(body, 'UHC') : decoder.decode(body)
+    if (name === 'windows-1252' && !charset.endsWith('1252')) return body.toString('latin1')
+    const decode = decoderOf(name)
+    return decode(body) + decode(undefined)
   } catch (error) {
     if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
     throw sqlError('22021', `the body is not ${charset}`)

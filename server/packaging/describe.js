@@ -19,7 +19,8 @@ export async function describe(entries, folder) {
     // A program without @types/pg can do without the pool's type.
     const own = once.replace(/^import .* from 'pg';$/m, '// @ts-ignore\n$&')
     // TypeScript no longer reads @types/node unless it is named.
-    const text = /\bBuffer\b|asyncDispose/.test(own) ? `/// <reference types="node" />\n${own}` : own
+    const ofNode = /\bBuffer\b/.test(own) ? '/// <reference types="node" />\n' : ''
+    const text = `${ofNode}${own.includes('asyncDispose') ? '/// <reference lib="esnext.disposable" />\n' : ''}${own}`
     const described = join(folder, file.replace(/\.ts$/, '.d.ts'))
     mkdirSync(dirname(described), { recursive: true })
     writeFileSync(described, text)

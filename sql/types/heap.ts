@@ -47,11 +47,12 @@ export interface SharedHeaps {
 }
 let shared: SharedHeaps | undefined
 
-/** Only other threads are told. The first has three spaces, each a 128th of the memory as a power of two, from 2 to 32 MB. */
+/** Three spaces, each a power of two. Only other threads are told; the first one's are a 128th of the memory, from 2 to 32 MB. */
 function youngBytes(): number {
-  if (resourceLimits.maxYoungGenerationSizeMb !== undefined) return resourceLimits.maxYoungGenerationSizeMb * MB
   const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity)
-  return 3 * Math.min(32 * MB, Math.max(2 * MB, 2 ** Math.ceil(Math.log2(memory / 128))))
+  const told = resourceLimits.maxYoungGenerationSizeMb
+  const space = told === undefined ? Math.min(32, Math.max(2, memory / MB / 128)) : told / 3
+  return 3 * MB * 2 ** Math.ceil(Math.log2(space))
 }
 
 export const heapBytesMax = (): number => getHeapStatistics().heap_size_limit - YOUNG_BYTES

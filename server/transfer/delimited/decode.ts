@@ -1,8 +1,6 @@
 /** A text file as people save it, as text: its character set is found by its first bytes, or by what the bytes can be. */
 import { isAscii, isUtf8 } from 'node:buffer'
-import { entryOf } from '../../../sql/types/entry.ts'
-import { SqlError } from '../../../sql/types/error.ts'
-import { piecewiseDecoder } from '../../../sql/types/text/encodings.ts'
+import { charsetNamed, decoderOf, isNoCharacter } from '../../charsets.ts'
 import { ConfigError } from '../../config/config.ts'
 import { bytesOf, headOf } from '../file-bytes.ts'
 
@@ -101,34 +99,13 @@ export async function* textOf(
   encoding: Encoding,
   read: (bytes: number) => void = () => {},
 ): AsyncGenerator<string> {
-  const decode = decoderOf(encoding)
+  const charset = charsetNamed(encoding)
+  // In an old set, what is no character means that the set is another.
+  const decode = decoderOf(charset, charset.startsWith('utf-'))
   try {
     for await (const piece of bytesOf(path, read)) yield decode(piece)
     yield decode(undefined)
   } catch (error) {
-    const isInvalid =
-      error instanceof SqlError || (error as NodeJS.ErrnoException).code === 'ERR_ENCODING_INVALID_ENCODED_DATA'
-    throw isInvalid ? new ConfigError(`${path} has bytes that are no characters of ${encoding}`) : error
+    throw isNoCharacter(error) ? new ConfigError(`${path} has bytes that are no characters of ${encoding}`) : error
   }
-}
-
-/** Windows' names that the web's list lacks. */
-const CODE_PAGES: Readonly<Record<string, string>> = {
-  cp874: 'windows-874',
-  cp932: 'shift_jis',
-  cp936: 'gbk',
-  cp949: 'euc-kr',
-  cp950: 'big5',
-}
-
-/** undefined ends the text. In Unicode what is no character is replaced; in an old set it means that the set is another. */
-function decoderOf(encoding: Encoding): (piece: Buffer | undefined) => string {
-  const { encoding: name } = new TextDecoder(entryOf(CODE_PAGES, encoding.toLowerCase()) ?? encoding)
-  if (name === 'euc-kr') {
-    // Windows saves UHC under that name, and Node's decoder garbles the syllables that it adds.
-    const decode = piecewiseDecoder('UHC')
-    return (piece) => decode(piece)?.toString() ?? ''
-  }
-  const decoder = new TextDecoder(name, { fatal: !name.startsWith('utf-') })
-  return (piece) => decoder.decode(piece, { stream: piece !== undefined })
 }
