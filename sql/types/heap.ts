@@ -33,7 +33,7 @@ const WASTE_MAX = 1.5
 const PAGES_WEIGHT = 0.9
 /** By then a refused statement has let go of what it held. */
 const LET_GO_MS = 100
-/** Until then others may go so far beyond their mark. */
+/** Until then others may go so far beyond their mark without a collection. */
 const GRACE = 0.15
 let isCollecting = false
 /** Another thread that has no more than this is not why the heaps are full. */
@@ -85,9 +85,10 @@ function fits(bytes: number, share: number): boolean {
   const { used, limit } = measureHeap()
   shareUsed = used / limit
   if (used + bytes < share * limit) return true
-  if (isCollecting) return used + bytes < (share + GRACE) * limit
+  if (isCollecting && used + bytes < (share + GRACE) * limit) return true
   const room = (share - GAIN_MIN) * limit - bytes
   if (room > 0 && collected() < room) return true
+  if (isCollecting) return false
   isCollecting = true
   setTimeout(() => {
     collected()

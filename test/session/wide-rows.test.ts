@@ -1,6 +1,6 @@
 /** A table of documents that is larger than the server's heap is analyzed, sorted, joined and kept all the same. */
 import pg from 'pg'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { startAlopex, type TestServer } from '../support/server.ts'
 
 const [PAGES, LENGTH] = [2700, 160_000]
@@ -70,10 +70,18 @@ test('a sort that meets a wide row late takes no more than the LIMIT below it gi
 })
 
 test('a wide value that rows share is not written to a file for each', async () => {
-  await client.query('begin; set local temp_file_limit = 10000')
+  // It is where half of the heap is in use, be it by the garbage of the tests before.
+  const fresh = await startAlopex({ env: { NODE_OPTIONS: '--max-old-space-size=400' } })
+  const own = new pg.Client({ host: fresh.host, port: fresh.port, user: 'postgres', database: 'alopex' })
+  onTestFinished(async () => {
+    await own.end()
+    await fresh.dispose()
+  })
+  await own.connect()
+  await own.query(`create table pages as select repeat(md5('1'), ${LENGTH / 32}) as body; set temp_file_limit = 10000`)
   const rows = 'select body, g from (select repeat(body, 8) as body from pages limit 1) one, generate_series(1, 1000) g'
-  expect(await answer(`select count(body)::int from (${rows} order by g desc offset 0) sorted`)).toBe(1000)
-  await client.query('rollback')
+  const sorted = await own.query(`select count(body)::int from (${rows} order by g desc offset 0) sorted`)
+  expect(sorted.rows).toEqual([{ count: 1000 }])
 })
 
 test('ts_stat does not keep the lexemes of all documents', async () => {
