@@ -75,7 +75,7 @@ const STATEMENTS: Readonly<Record<string, string>> = {
   'a correlated subquery': 'select count(*) from big x where (select count(*) from big y where y.b <> x.b) > 5',
   'a subquery in a subquery': `select (select (select count(*) from ${ENDLESS} g where g > x) from (values (1)) v (x))`,
   'a subquery in CASE': `select case when a > 0 then (select count(*) from ${ENDLESS}) end from big`,
-  'a lateral join': 'select count(*) from big x, lateral (select count(*) from big y where y.b <> x.b) z',
+  'a lateral join': 'select sum(count) from big x, lateral (select count(*) from big y where y.b <> x.a) z',
   'few, costly rows for each row':
     'select sum((select sum(length(md5(repeat(s, 40000 + g)))) from generate_series(1, 199 + a / a) g)) from big',
   INTERSECT: `select md5(g::text) from ${ENDLESS} g intersect select md5(g::text) from ${ENDLESS} g`,
