@@ -26,7 +26,8 @@ test('npx builds only a checkout that was never built', () => {
     writeFileSync(join(folder, path), text)
   }
   for (const path of BUILDERS) put(path, `console.log('${path}')`)
-  cpSync(join(ROOT, 'server/packaging/install.cjs'), join(folder, 'server/packaging/install.cjs'))
+  for (const path of ['server/packaging/install.cjs', 'server/bin/node-release.cjs'])
+    cpSync(join(ROOT, path), join(folder, path))
   const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   const builders = (command: string): string[] =>
     ['install', 'prepare'].flatMap((event) => {
