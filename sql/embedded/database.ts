@@ -515,7 +515,6 @@ class Node implements EmbeddedDatabase, Server {
 
   #newBackend(identity: Omit<Identity, 'pid' | 'secret'>, settings: readonly Layer[]): ClientSession {
     const [pid, secret] = [this.#newPid(identity.options.callerPid), randomInt(-(2 ** 31), 2 ** 31)]
-    // An object that begins with a spread and grows has a shape of its own: V8 would compile anew for each session.
     return new ClientSession(this, { pid, secret, ...identity }, new SessionSettings(settings))
   }
 
