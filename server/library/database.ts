@@ -65,7 +65,7 @@ export class Database extends Runner {
 
   async #close(): Promise<void> {
     const pool = this.pool as Pool
-    const end = Date.now() + GRACE_MS
+    const end = performance.now() + GRACE_MS
     this.#ending.abort()
     let timer: NodeJS.Timeout | undefined
     const overdue = new Promise((resolve) => {
@@ -73,7 +73,7 @@ export class Database extends Runner {
     })
     await Promise.race([pool.drain(), overdue])
     clearTimeout(timer)
-    await this.#place.close(Math.max(0, end - Date.now()))
+    await this.#place.close(Math.max(0, end - performance.now()))
     // A guest's sessions outlive its place.
     pool.cutOff()
   }

@@ -54,7 +54,7 @@ export class Place {
       const socket = await visit(this.#options.path, LEFT_MS)
       if (socket !== undefined) return { socket }
     }
-    for (const end = Date.now() + PATIENCE_MS; ;) {
+    for (const end = performance.now() + PATIENCE_MS; ;) {
       if (this.#isClosed) throw new Error('the database is closed')
       try {
         this.#store = await openStore(this.#options, () => this.#leave())
@@ -63,7 +63,7 @@ export class Place {
         if (!(error instanceof StoreLockedError)) throw error
         const socket = await visit(this.#options.path, VISIT_MS)
         if (socket !== undefined) return { socket }
-        if (Date.now() > end) throw error
+        if (performance.now() > end) throw error
       }
     }
   }

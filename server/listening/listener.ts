@@ -186,22 +186,22 @@ class PgListener implements Listener {
     // What clients have sent until now is read and answered: one that has said goodbye is not told off.
     await wholeTurn()
     const goodbye = sqlError('57P01', 'terminating connection due to administrator command', { severity: 'FATAL' })
-    const until = Date.now() + graceMs
+    const until = performance.now() + graceMs
     if (this.#isBackground) {
       for (const connection of this.#running) connection.terminateWhenReady(goodbye, graceMs, true)
-      const transactionsUntil = Math.min(until, Date.now() + TRANSACTION_MS)
-      while (this.#running.size > 0 && Date.now() < transactionsUntil) await delay(10)
+      const transactionsUntil = Math.min(until, performance.now() + TRANSACTION_MS)
+      while (this.#running.size > 0 && performance.now() < transactionsUntil) await delay(10)
     }
     for (const connection of this.#running) connection.terminateWhenReady(goodbye, graceMs, false)
-    while (this.#running.size > 0 && Date.now() < until) await delay(10)
+    while (this.#running.size > 0 && performance.now() < until) await delay(10)
     for (const connection of this.#running) {
       connection.terminate(goodbye, 0)
       connection.interrupt()
     }
-    const last = Date.now() + CLOSE_MS
-    while (this.#running.size > 0 && Date.now() < last) await delay(10)
+    const last = performance.now() + CLOSE_MS
+    while (this.#running.size > 0 && performance.now() < last) await delay(10)
     for (const socket of this.#sockets) socket.destroy()
-    while (this.#running.size > 0 && Date.now() < last + CLOSE_MS) await delay(10)
+    while (this.#running.size > 0 && performance.now() < last + CLOSE_MS) await delay(10)
   }
 
   #accept(socket: Socket): void {

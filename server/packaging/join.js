@@ -70,8 +70,14 @@ function signature(paths, maps) {
   return hash.digest('hex').slice(0, 16)
 }
 
-/** Node's globals are behind getters, which would be called at each use. */
-const STRICT = "'use strict'\nconst { Buffer, performance, process } = globalThis"
+/**
+ * Node's globals are behind getters, which would be called at each use. And a program's tests may mock timers, for which the engine would
+ * wait for ever: they are taken as it is loaded, and from Node's own world, since jest can mock those of a test's world before that.
+ */
+const STRICT = `'use strict'
+const { Buffer, process } = globalThis
+const { performance, queueMicrotask, process: { nextTick: alopexNextTick } } = require('node:vm').runInThisContext('globalThis')
+const { clearImmediate, clearInterval, clearTimeout, setImmediate, setInterval, setTimeout } = require('node:timers')`
 /** Required, a wrapped script runs. As a script its value is the function, so that bin/kept-code.cjs has nothing to add to the text. */
 const OPENING = `((run) => typeof arguments === 'object' ? run(module, exports, require, __dirname) : run)((function (module, exports, require, __dirname) {
 ${STRICT}`
@@ -95,6 +101,7 @@ export async function joined(entry, { root, maps = false, isCheckout = false, is
     minifyWhitespace: true,
     lineLimit: 1000,
     external: APART,
+    define: isOurs ? { 'process.nextTick': 'alopexNextTick' } : {},
     banner: {
       js: `${isWrapped ? OPENING : isOurs ? STRICT : ''}
 const alopexRoot = require('node:url').pathToFileURL(require('node:path').join(${escaped(root)}, '/'))
@@ -105,7 +112,7 @@ const alopexPath = require('node:url').fileURLToPath`,
     // Maps cost 13 MB resident: stack traces name functions and the joined file's lines unless they are asked for.
     sourcemap: maps && 'inline',
     sourcesContent: false,
-    plugins: [ownPlaces, lateSaslprep, grammarScript, latePackages(isCheckout, isLibrary), ...(isLibrary ? [oneEngine] : [])],
+    plugins: [ownPlaces, realSleep, lateSaslprep, grammarScript, latePackages(isCheckout, isLibrary), ...(isLibrary ? [oneEngine] : [])],
     logLevel: 'error',
   })
   await stop()
@@ -148,6 +155,15 @@ const lateSaslprep = {
       contents: `export default (...given) => require('${path}')(...given)`,
       resolveDir: ROOT,
     }))
+  },
+}
+
+/** Mocks of timers replace this module's functions too. */
+const realSleep = {
+  name: 'real sleep',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^node:timers\/promises$/, namespace: 'file' }, ({ path }) => ({ path, namespace: 'as-loaded' }))
+    onLoad({ filter: /./, namespace: 'as-loaded' }, ({ path }) => ({ contents: `module.exports = { ...require('${path}') }` }))
   },
 }
 

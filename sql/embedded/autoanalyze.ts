@@ -109,7 +109,7 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
 
   const analyze = async (database: Oid, catalog: Catalog, table: RelationRow): Promise<void> => {
     const name = [catalog.namespace(table.namespace)?.name ?? '', table.name].map(quoted).join('.')
-    const began = Date.now()
+    const began = performance.now()
     await work(database, `analyze ${name}`, async (session, sink) => {
       const look = setInterval(() => {
         if (server.kv.isAwaited(relationLock(session, table.oid))) session.cancel()
@@ -120,7 +120,7 @@ export function startAutoanalyze(server: AnalyzedServer, settings: SessionSettin
         clearInterval(look)
       }
       const leastMs = Number(settings.get('log_autovacuum_min_duration'))
-      const elapsed = Date.now() - began
+      const elapsed = performance.now() - began
       const whole = `${catalog.databaseName}.${catalog.namespace(table.namespace)?.name}.${table.name}`
       if (leastMs >= 0 && elapsed >= leastMs)
         server.log('info', `automatic analyze of table "${whole}": elapsed: ${(elapsed / 1000).toFixed(2)} s`, {})

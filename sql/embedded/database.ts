@@ -702,8 +702,8 @@ class Node implements EmbeddedDatabase, Server {
   }
 
   async #untilNoneRuns(limitMs: number): Promise<void> {
-    const end = Date.now() + limitMs
-    while (Date.now() < end && this.#isAnyRunning) await new Promise((resolve) => setTimeout(resolve, 2))
+    const end = performance.now() + limitMs
+    while (performance.now() < end && this.#isAnyRunning) await new Promise((resolve) => setTimeout(resolve, 2))
   }
   get #isAnyRunning(): boolean {
     return [...this.backends.values()].some((backend) => backend.running)

@@ -108,6 +108,22 @@ console.log(load(require.resolve('alopex')).Database instanceof vm.runInContext(
   expect(execFileSync(process.execPath, ['-e', program], { cwd: home, encoding: 'utf8' })).toBe('true\n')
 })
 
+test('the library works while a test mocks the timers, and now() follows its date', () => {
+  const program = `const { Database } = require('alopex'), { mock } = require('node:test')
+mock.timers.enable({ now: Date.UTC(2001, 0, 1) })
+globalThis.queueMicrotask = () => {}
+async function main() {
+  await using db = await Database.open('./mocked')
+  await db.execute('create table t as select g from generate_series(1, 20000) g')
+  const slept = await db.query('select pg_sleep(0.01), now(), count(*)::int from t')
+  const endless = db.query('set statement_timeout = 50; select pg_sleep(1000)')
+  return [slept[0].now.toISOString(), slept[0].count, await endless.catch(({ code }) => code)]
+}
+main().then((seen) => console.log(seen.join()))`
+  const said = execFileSync(process.execPath, ['-e', program], { cwd: home, encoding: 'utf8', timeout: 60_000 })
+  expect(said).toBe('2001-01-01T00:00:00.000Z,20000,57014\n')
+})
+
 test('each command answers', () => {
   for (const command of ['alopex-server', 'alopex-cli', 'alopex-cluster']) {
     const said = execFileSync(join(home, 'node_modules/.bin', command), ['--help'], { encoding: 'utf8' })
