@@ -159,6 +159,9 @@ test('other character sets have to be said', async () => {
   expect((await load(cyrillic, { encoding: 'windows-1251' })).rows).toEqual(['(Привет,1)'])
   const korean = Buffer.from('name,n\n\x8c\x63\xb9\xe6,1\n', 'latin1')
   for (const encoding of ['euc-kr', 'CP949']) expect((await load(korean, { encoding })).rows).toEqual(['(똠방,1)'])
+  const chinese = (bytes: string) => load(Buffer.from(`name,n\n${bytes},1\n`, 'latin1'), { encoding: 'Big5-HKSCS' })
+  expect((await chinese('\xad\xbb\xb4\xe4')).rows).toEqual(['(香港,1)'])
+  await expect(chinese('\x9d\xef')).rejects.toThrow("Hong Kong's additions to Big5 are not supported")
   for (const encoding of ['euc-kr', 'shift_jis'])
     await expect(load(Buffer.from('name,n\na\x81\xffb,1\n', 'latin1'), { encoding })).rejects.toThrow(
       `no characters of ${encoding}`,

@@ -69,6 +69,7 @@ export function jsonOf(value: unknown, tree: SchemaTree | undefined): string {
     return `[${value.map((each) => jsonOf(each, inner)).join(',')}]`
   }
   if (tree !== undefined && isRaw(tree.element)) return numberOf(value as Uint8Array | number | bigint, tree.element)
+  if (typeof value === 'string' && tree !== undefined) return JSON.stringify(withItsZone(value, tree.element))
   if (value instanceof JsonText) return value.text
   if (value instanceof Uint8Array) return `[${value.join(',')}]`
   if (typeof value === 'object') return objectOf(value, tree)
@@ -101,9 +102,13 @@ function objectOf(object: object, tree: SchemaTree | undefined): string {
 function keyOf(name: string, element: SchemaElement): string {
   if (element.type === undefined && name.includes('[object Object]'))
     throw notSupported('a Parquet map whose keys are structs or maps')
-  if (!isRaw(element)) return name === PROTO_KEY ? PROTO : name
+  if (!isRaw(element)) return name === PROTO_KEY ? PROTO : withItsZone(name, element)
   return numberOf(element.type!.startsWith('INT') ? BigInt(name) : Uint8Array.from(name.split(','), Number), element)
 }
+
+/** The parsers are not told of the column, and give every timestamp as one in UTC. */
+const withItsZone = (text: string, { logical_type: logical }: SchemaElement): string =>
+  logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC ? text.replace(/Z$/, '') : text
 
 /** Without trailing zeros behind the point. */
 function numberOf(raw: Uint8Array | number | bigint, element: SchemaElement): string {
