@@ -9,6 +9,7 @@ import { bindProcedureCall } from '../binder/binder.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
+import { withInterludes } from '../types/deadline.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
@@ -49,6 +50,7 @@ import { rowSink } from './utilities/query.ts'
 import { utilityFor } from './utility.ts'
 
 const WRONG_LENGTH = 'incorrect binary data format'
+const LONG_PARAMETER_BYTES = 4096
 
 export class ExtendedQuery implements NamedQueries {
   readonly #session: Backend
@@ -278,20 +280,29 @@ export class ExtendedQuery implements NamedQueries {
     const result: Value[] = []
     for (let i = 0; i < values.length; i++) {
       const value = values[i]!
-      const type = this.#session.catalog.type(types[i]!)
       if (value === null) {
-        type.checkNull?.(this.#session.context)
+        this.#session.catalog.type(types[i]!).checkNull?.(this.#session.context)
         result.push(null)
         continue
       }
       const format = formats.length === 0 ? 0 : formats.length === 1 ? formats[0]! : formats[i]!
       result.push(
-        format === 1
-          ? this.#receive(types[i]!, value, i + 1)
-          : type.input(decodeUtf8(value), -1, this.#session.context),
+        value.length < LONG_PARAMETER_BYTES
+          ? this.#parameter(types[i]!, format, value, i + 1)
+          : this.#longParameter(types[i]!, format, value, i + 1),
       )
     }
     return result
+  }
+
+  #parameter(type: Oid, format: Format, bytes: Buffer, number: number): Value {
+    if (format === 1) return this.#receive(type, bytes, number)
+    return this.#session.catalog.type(type).input(decodeUtf8(bytes), -1, this.#session.context)
+  }
+
+  /** A document of some megabytes takes a second to read: others are answered meanwhile. */
+  #longParameter(type: Oid, format: Format, bytes: Buffer, number: number): Value {
+    return withInterludes(() => this.#parameter(type, format, bytes, number))
   }
 
   /** Types have one error for a wrong length. PostgreSQL has one for too few bytes, and one for too many. */

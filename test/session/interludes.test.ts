@@ -34,7 +34,7 @@ afterAll(async () => {
 const list = (count: number, item: (i: number) => string): string =>
   Array.from({ length: count }, (_, i) => item(i)).join()
 
-const STATEMENTS: Readonly<Record<string, readonly [sql: string, answer: unknown]>> = {
+const STATEMENTS: Readonly<Record<string, readonly [sql: string, answer: unknown, values?: unknown[]]>> = {
   'a regular expression over a long text': [
     `select length(regexp_replace(repeat('a word, ', 200000), '\\w+', 'x', 'g'))`,
     1_000_000,
@@ -48,15 +48,21 @@ const STATEMENTS: Readonly<Record<string, readonly [sql: string, answer: unknown
     40,
   ],
   'a long list of rows': [`select count(*)::int from (values ${list(60_000, (i) => `(${i}, '${i}')`)}) v`, 60_000],
+  'a long parameter': ['select jsonb_array_length($1)', 300_000, [`[${list(300_000, (i) => `{"a": ${i}}`)}]`]],
+  'a long parameter in binary': [
+    'select jsonb_array_length($1)',
+    300_000,
+    [Buffer.from(`\x01[${list(300_000, (i) => `{"a": ${i}}`)}]`)],
+  ],
   'a large value of all rows': [
     'select length((jsonb_agg(p order by name desc) || jsonb_agg(p order by name))::text) from points p, generate_series(1, 5)',
     5_366_820,
   ],
 }
 
-test.each(Object.entries(STATEMENTS))('%s', async (_, [sql, answer]) => {
+test.each(Object.entries(STATEMENTS))('%s', async (_, [sql, answer, values = []]) => {
   let isOver = false
-  const answered = long.query({ text: sql, rowMode: 'array' }).then(({ rows }) => {
+  const answered = long.query({ text: sql, values, rowMode: 'array' }).then(({ rows }) => {
     isOver = true
     return rows
   })
