@@ -1,16 +1,26 @@
 /** The text of a body. What its headers say of the bytes holds or is refused: read as anything else, it would be stored garbled. */
 import { isUtf8 } from 'node:buffer'
 import type { IncomingHttpHeaders } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { sqlError } from '../../sql/types/error.ts'
 import { checkHeap } from '../../sql/types/heap.ts'
-import { charsetNamed, decoderOf } from '../charsets.ts'
+import { charsetNamed, decoderOf, isNoCharacter } from '../charsets.ts'
 import { HttpError } from './errors.ts'
 
 const LARGE_BYTES = 1 << 20
+const BETWEEN_TURNS_MS = 2
 /** In the heap: the text, its strings and their copies on the way to a session, at two bytes a character; or JSON's lists and objects. */
 const EACH_BYTE = 6
 const EACH_MARK = 64
 const [QUOTE, BACKSLASH, BRACKET, BRACE] = [0x22, 0x5c, 0x5b, 0x7b]
+
+let lastTurn: Promise<unknown> = Promise.resolve()
+
+/** A large body takes the thread for a second or so. Those that come together take turns, between which other clients are answered. */
+export function turnOf(body: Buffer): Promise<unknown> | undefined {
+  if (body.length < LARGE_BYTES) return undefined
+  return (lastTurn = lastTurn.then(() => sleep(BETWEEN_TURNS_MS)))
+}
 
 /** It is read in one go, in which nobody looks at the heap. */
 function requireRoom(body: Buffer, isOfJson: boolean): void {
@@ -61,6 +71,6 @@ function decoded(body: Buffer, charset: string): string {
     return decode(body) + decode(undefined)
   } catch (error) {
     if (error instanceof RangeError) throw new HttpError(415, '0A000', `the charset ${charset} is not supported`)
-    throw sqlError('22021', `the body is not ${charset}`)
+    throw isNoCharacter(error) ? sqlError('22021', `the body is not ${charset}`) : error
   }
 }

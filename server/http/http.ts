@@ -13,7 +13,7 @@ import type { Welcome } from '../doors/doors.ts'
 import type { House } from '../doors/house.ts'
 import type { Caller } from '../doors/pool.ts'
 import { aboutRoutes } from './about.ts'
-import { jsonOf } from './body.ts'
+import { jsonOf, turnOf } from './body.ts'
 import { CLUSTER_ROUTES } from './cluster.ts'
 import { errorJson, HttpError, headersOf, statusOf } from './errors.ts'
 import { Front } from './front.ts'
@@ -26,7 +26,7 @@ import { KEEP_ALIVE_MS, repeatOf } from './repeats.ts'
 import { type Call, JSON_HEADERS, type Route } from './route.ts'
 import { SAGA_ROUTES } from './sagas.ts'
 import { TABLE_ROUTES } from './tables.ts'
-import { closeAfterUpgrade, noteOwed, refuseUnread } from './unread.ts'
+import { closeAfterUpgrade, noteOwed, refuseEarly, refuseUnread } from './unread.ts'
 
 const BODY_BYTES_MAX = 16 * 2 ** 20
 /** For a whole request to arrive. */
@@ -47,7 +47,9 @@ export async function openHttp(house: House): Promise<Welcome> {
     const error = ofFastify(thrown as FastifyError) ?? house.told(thrown)
     const status = statusOf(error)
     closeAfterUpgrade(reply.raw)
-    void reply.code(status).headers(headersOf(status)).type(JSON_HEADERS['content-type']).send(errorJson(error))
+    reply.code(status).headers(headersOf(status)).type(JSON_HEADERS['content-type'])
+    if (reply.request.raw.complete) void reply.send(errorJson(error))
+    else refuseEarly(reply, errorJson(error))
   }
   const app = fastify({
     bodyLimit: BODY_BYTES_MAX,
@@ -103,8 +105,10 @@ export async function openHttp(house: House): Promise<Welcome> {
     ofJson.addContentTypeParser(
       'application/json',
       { parseAs: 'buffer' },
-      async ({ headers }: FastifyRequest, body: Buffer) =>
-        body.length === 0 ? undefined : parseJson(jsonOf(body, headers)),
+      async ({ headers }: FastifyRequest, body: Buffer) => {
+        await turnOf(body)
+        return body.length === 0 ? undefined : parseJson(jsonOf(body, headers))
+      },
     )
     for (const route of ROUTES) if (route.body !== 'raw') add(ofJson, route, house)
   })

@@ -2,17 +2,19 @@
  * JSON that comes in, and how its values become parameters. A number keeps every digit that was written: one that JavaScript would
  * round travels as a string with a mark before it, which no client can know.
  */
-import { randomUUID } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { sqlError } from '../../sql/types/error.ts'
 import { OID } from '../../sql/types/oids.ts'
 import type { Link, Parameter, TypeName } from '../doors/link.ts'
 import { wellFormed } from '../doors/statements.ts'
 
-const MARK = randomUUID()
+const MARK = randomBytes(12).toString('base64url')
 const MARKED = new RegExp(`"${MARK}([^"]*)"`, 'g')
-/** Too many digits, an exponent that it has or would get, or zeros at the end, which a numeric keeps. */
-const MAY_CHANGE = /\d{8}|\d[eE]|\.0{6}|\.\d{0,7}0(?!\d)/
+/** Too many digits, an exponent that it has or would get, zeros at the end, which a numeric keeps, or the sign of a zero. */
+const MAY_CHANGE = /\d{8}|\d[eE]|\.0{6}|\.\d{0,7}0(?!\d)|-0(?!\.)/
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?/y
+/** What needs no closer look: short integers, and all that is no number, text or bracket. */
+const PLAIN = /(?:[^-\d"[\]{}]|(?:0|-?[1-9]\d{0,14})(?![\d.eE])){1,4096}/y
 const DEPTH_MAX = 1000
 
 /** Throws 22P02, 54001. */
@@ -40,8 +42,12 @@ function withMarks(text: string): string {
     else if (char === ']' || char === '}') depth--
     else if (char === '[' || char === '{') {
       if (++depth > DEPTH_MAX) throw sqlError('54001', `JSON can be nested ${DEPTH_MAX} deep at most`)
-    } else if (char === '-' || (char >= '0' && char <= '9')) {
-      NUMBER.lastIndex = at
+    } else {
+      PLAIN.lastIndex = NUMBER.lastIndex = at
+      if (PLAIN.test(text)) {
+        at = PLAIN.lastIndex - 1
+        continue
+      }
       const number = NUMBER.exec(text)![0]
       if (String(Number(number)) !== number) {
         marked += `${text.slice(copied, at)}"${MARK}${number}"`
@@ -59,9 +65,7 @@ export const withoutMarkedStrings = (schema: object): object =>
     part?.type === 'string' ? { ...part, not: { type: 'string', pattern: `^${MARK}` } } : part,
   )
 
-/** JSON.parse keeps the sign of a zero, but JSON.stringify drops it. */
-const withSignedZero = (_key: string, value: unknown): unknown => (Object.is(value, -0) ? `${MARK}-0` : value)
-export const printJson = (value: unknown): string => JSON.stringify(value, withSignedZero).replace(MARKED, '$1')
+export const printJson = (value: unknown): string => JSON.stringify(value).replace(MARKED, '$1')
 
 /**
  * An array is what its parameter's type wants: JSON, a vector, an array of SQL. A string for a json parameter is JSON's text, as

@@ -2,11 +2,15 @@
  * What Node's parser could not read has no request to be answered through. A client pairs answers with its requests by their order, so
  * the refusal waits for those that were sent before: it would be taken for the answer to one that has written.
  */
-import { type ServerResponse, STATUS_CODES } from 'node:http'
-import type { Duplex } from 'node:stream'
+import { type OutgoingHttpHeaders, type ServerResponse, STATUS_CODES } from 'node:http'
+import { type Duplex, finished } from 'node:stream'
+import type { FastifyReply } from 'fastify'
 import { errorJson, HttpError } from './errors.ts'
 import { Front } from './front.ts'
 import { JSON_HEADERS } from './route.ts'
+
+/** How long the body of a refused request is waited for. */
+const DROPPED_MS = 10_000
 
 /** Of each socket, the last two: the very last may belong to the request that cannot be read to its end. */
 const responses = new WeakMap<Duplex, readonly [last: ServerResponse, before: ServerResponse | undefined]>()
@@ -26,10 +30,28 @@ export function closeAfterUpgrade(response: ServerResponse): void {
   if (!(socket instanceof Front) || socket.headIfAlone(response.req) === undefined) response.shouldKeepAlive = false
 }
 
+/**
+ * Refuses a request whose body is still coming. The answer goes out at once, but ends only when the rest has been read and dropped: a
+ * socket that is closed before that is reset, and most clients then report a broken pipe in place of the answer.
+ */
+export function refuseEarly(reply: FastifyReply, answer: string): void {
+  const { raw: response } = reply.header('content-length', Buffer.byteLength(answer)).hijack()
+  response.writeHead(reply.statusCode, reply.getHeaders() as OutgoingHttpHeaders).write(answer)
+  const end = (): void => {
+    clearTimeout(timer)
+    response.end()
+  }
+  const timer = setTimeout(end, DROPPED_MS).unref()
+  finished(response.req.resume(), end)
+}
+
 export function refuseUnread(error: { readonly code?: string; readonly message: string }, socket: Duplex): void {
   if (!socket.writable || error.code === 'ECONNRESET') return void socket.destroy()
   if (refused.has(socket)) return
   refused.add(socket)
+  const last = responses.get(socket)?.[0]
+  // The body of a request that has its refusal.
+  if (last?.req.complete === false && last.headersSent && last.socket !== null) return void socket.destroy()
   const owed = responses.get(socket)?.find((response) => response?.req.complete === true)
   const refuse = (): void => answerAndEnd(socket, unread(error.code, error.message))
   if (owed === undefined || owed.writableFinished) refuse()

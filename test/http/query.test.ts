@@ -2,6 +2,8 @@
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { type IncomingMessage, request } from 'node:http'
+import { connect } from 'node:net'
+import { text as textOf } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { http, program, sendAhead, sql, urlOf } from '../support/doors.ts'
 import { startAlopex, type TestServer } from '../support/server.ts'
@@ -123,6 +125,27 @@ describe('POST /v1/query', () => {
     expect(await told('GET /kv?key=%ff')).toMatch(/^400 22021/)
     expect(await told('GET /kv?key=é')).toMatch(/^400 08P01 the request is not HTTP/)
     expect(await told(`GET /kv?key=${'x'.repeat(20_000)}`)).toBe('431 54000 the URL and the headers are too long')
+  })
+
+  test.each([
+    ['/v1/query', 413],
+    ['/nowhere', 404],
+  ])('a client that sends all of a large body to %s before it reads gets its refusal', async (path, status) => {
+    const { hostname, port } = new URL(urlOf(server))
+    const socket = connect(Number(port), hostname).pause()
+    const body = Buffer.alloc(40 << 20, ' ')
+    const head = `POST ${path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\ncontent-type: application/json`
+    socket.write(`${head}\r\ncontent-length: ${body.length}\r\n\r\n`)
+    await new Promise((resolve, reject) => socket.on('error', reject).write(body, resolve))
+    expect(await textOf(socket)).toMatch(new RegExp(`^HTTP/1.1 ${status} .*\\}$`, 's'))
+  })
+
+  test('numbers arrive as they were written, in short bodies and in long ones', async () => {
+    const numbers = ['-0', '0', '-7', '10', '-0.5', '1.50', '1e3', '999999999999999', '9007199254740993', '-1E-2']
+    for (const written of [...numbers.map((each) => `[${each}]`), `[${Array(2000).fill(numbers).join()}]`]) {
+      const body = `{"sql": "select $1::json::text as same", "params": [${written}]}`
+      expect((await http(server, 'POST /v1/query', body, JSON_BODY)).json.rows).toEqual([{ same: written }])
+    }
   })
 
   test('Accept is weighed, and a byte order mark skipped', async () => {
