@@ -1,8 +1,9 @@
 #!/usr/bin/env node
-import { useHugePages } from './huge-pages.js'
+import { keepHeapReserve, useHugePages } from './heap.js'
 import { collectLessOften, load } from './run.js'
 
 useHugePages()
+keepHeapReserve()
 const { main } = await load('server/main.ts')
 await main(process.argv.slice(2))
 collectLessOften()

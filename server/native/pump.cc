@@ -32,6 +32,7 @@
 
 #include "backlog.h"
 #include "heap_pages.h"
+#include "heap_reserve.h"
 #include "lingering.h"
 #include "scripts.h"
 #include "sender.h"
@@ -553,6 +554,7 @@ napi_value Init(napi_env env, napi_value exports) {
   napi_create_uint32(env, kControlWords, &words);
   napi_set_named_property(env, exports, "controlWords", words);
   AddBacklog(env, exports);
+  AddHeapReserve(env, exports);
   AddTexts(env, exports);
   AddScripts(env, exports);
   AddTls(env, exports);

@@ -7,10 +7,9 @@
  */
 import { createRequire } from 'node:module'
 import { performance } from 'node:perf_hooks'
-import { getHeapStatistics } from 'node:v8'
 import { MessageChannel, type MessagePort, Worker } from 'node:worker_threads'
 import type { Link, LinkEvents, ThreadOptions } from '../../sql/executor/exchange/threads.ts'
-import { heapBytesMax, measureHeap, type SharedHeaps, shareHeaps } from '../../sql/types/heap.ts'
+import { HEAP_BYTES, heapBytesMax, measureHeap, type SharedHeaps, shareHeaps } from '../../sql/types/heap.ts'
 import type { ThreadLine } from '../cluster/far/messages.ts'
 import { senderIdleMs } from '../socket-pump.ts'
 import { freeCoresMeter, THREADS_MAX } from './cores.ts'
@@ -43,7 +42,7 @@ const YOUNG_MB = 12
 const WORK_MEM_SHARE = 1 / 4
 const IDLE_MS = 10_000
 
-const ownHeapMb = (): number => Math.floor(getHeapStatistics().heap_size_limit / MB)
+const OWN_HEAP_MB = Math.floor(HEAP_BYTES / MB)
 
 /** See `SharedHeaps`; 0: the place is free. A thread may get a successor before it has ended. */
 const usedMb = new Int32Array(new SharedArrayBuffer(4 * 2 * THREADS_MAX))
@@ -54,7 +53,7 @@ export function workerThreads(
   openLine?: () => ThreadLine | undefined,
 ): ThreadOptions {
   shareHeaps({ used: usedMb, own: 0, bytesMax: heapBytesMax() })
-  const shareMb = Math.max(SHARE_MB_MIN, Math.floor(ownHeapMb() / count))
+  const shareMb = Math.max(SHARE_MB_MIN, Math.floor(OWN_HEAP_MB / count))
   return {
     count,
     workMemBytes: shareMb * MB * WORK_MEM_SHARE,
@@ -85,7 +84,7 @@ function start(place: ThreadPlace, events: LinkEvents, line: ThreadLine | undefi
     } satisfies ThreadData,
     transferList: [reports.port, port2, ...(line === undefined ? [] : [line.port])],
     resourceLimits: {
-      maxOldGenerationSizeMb: Math.max(SHARE_MB_MIN, ownHeapMb()),
+      maxOldGenerationSizeMb: Math.max(SHARE_MB_MIN, OWN_HEAP_MB),
       maxYoungGenerationSizeMb: YOUNG_MB,
     },
   })

@@ -27,6 +27,8 @@ const TAKEN_UP_TO = 0.75
 const MB = 2 ** 20
 /** The limit includes what young objects have; they do not stay there. */
 const YOUNG_BYTES = youngBytes()
+/** As it was set. V8's own rises for a while where a value does not fit (server/native/heap_reserve.cc). */
+export const HEAP_BYTES = getHeapStatistics().heap_size_limit
 /** V8's limit is one of pages, and texts of 100 kB leave up to a third of each empty. */
 const WASTE_MAX = 1.5
 /** Pages have gaps that can be used again, so they count a little less. */
@@ -47,15 +49,17 @@ export interface SharedHeaps {
 }
 let shared: SharedHeaps | undefined
 
-/** Three spaces, each a power of two. Only other threads are told; the first one's are a 128th of the memory, from 2 to 32 MB. */
+/** Three spaces, each a power of two. A flag holds for all threads; without it, the first one's are a 128th of the memory, from 2 to 32 MB. */
 function youngBytes(): number {
   const memory = Math.min(totalmem(), process.constrainedMemory() || Infinity)
   const told = resourceLimits.maxYoungGenerationSizeMb
-  const space = told === undefined ? Math.min(32, Math.max(2, memory / MB / 128)) : told / 3
+  const flags = `${process.env.NODE_OPTIONS} ${process.execArgv.join(' ')}`
+  const flagged = Number([...flags.matchAll(/--max[-_]semi[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0)
+  const space = flagged || (told === undefined ? Math.min(32, Math.max(2, memory / MB / 128)) : told / 3)
   return 3 * MB * 2 ** Math.ceil(Math.log2(space))
 }
 
-export const heapBytesMax = (): number => getHeapStatistics().heap_size_limit - YOUNG_BYTES
+export const heapBytesMax = (): number => HEAP_BYTES - YOUNG_BYTES
 
 /** --max-old-space-size holds for each thread. From now on it holds for all of them together. */
 export function shareHeaps(heaps: SharedHeaps): void {
@@ -64,9 +68,9 @@ export function shareHeaps(heaps: SharedHeaps): void {
 
 /** What counts against this thread's work. The others learn what it has. */
 export function measureHeap(): { readonly used: number; readonly limit: number } {
-  const { used_heap_size: inObjects, total_heap_size: inPages, heap_size_limit } = getHeapStatistics()
+  const { used_heap_size: inObjects, total_heap_size: inPages } = getHeapStatistics()
   const used = Math.max(inObjects, Math.min(inPages * PAGES_WEIGHT, inObjects * WASTE_MAX))
-  const limit = Math.min(heap_size_limit - YOUNG_BYTES, shared?.bytesMax ?? heap_size_limit)
+  const limit = Math.min(heapBytesMax(), shared?.bytesMax ?? HEAP_BYTES)
   if (shared === undefined) return { used, limit }
   Atomics.store(shared.used, shared.own, Math.ceil(inObjects / MB))
   if (shared.own === 0 || inObjects <= BARE_BYTES) return { used, limit }

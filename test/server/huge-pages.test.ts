@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { psql } from '../support/psql.ts'
 import { startAlopex } from '../support/server.ts'
 
-const MODULE = new URL('../../server/bin/huge-pages.js', import.meta.url).href
+const MODULE = new URL('../../server/bin/heap.js', import.meta.url).href
 const says = (file: string, words: RegExp): boolean => existsSync(file) && words.test(readFileSync(file, 'latin1'))
 const hasThem =
   says('/proc/self/status', /THP_enabled:\s+1/) &&

@@ -64,3 +64,18 @@ test.each([
   expect(server.pid).toBe(process)
   expect((await large.query('select count(*)::int from many')).rows).toEqual([{ count: 500_000 }])
 })
+
+test.each([
+  ["length(repeat('é€', 60000000) || 'x')", 120_000_001],
+  ["length(lpad('x', 100000000, '€'))", 100_000_000],
+  ["length(to_json(repeat('€', 90000000))::text)", 90_000_002],
+])('one value that is larger than the heap ends no session: %s', async (sql, length) => {
+  const answer = await large.query(`select ${sql}`).then(
+    ({ rows }) => rows[0].length,
+    (error: pg.DatabaseError) => error.code,
+  )
+  expect([length, '53200']).toContain(answer)
+  // The limit is what it was.
+  await expect(large.query('select length(jsonb_agg(m)::text) from many m')).rejects.toMatchObject({ code: '53200' })
+  expect((await other.query('select count(*)::int from many')).rows).toEqual([{ count: 500_000 }])
+})

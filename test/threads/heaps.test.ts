@@ -30,3 +30,21 @@ test('a query that fits on a thread is given back while the first thread has mos
   await asker!.query("select pg_cancel_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'")
   await canceled
 })
+
+test("a value that is larger than a thread's heap ends neither the thread nor the server", async () => {
+  const server = await startAlopex({ args: ['--threads', '2'], env: { NODE_OPTIONS: '--max-old-space-size=160' } })
+  const options = '-c force_parallel_mode=on'
+  const client = new pg.Client({ host: server.host, port: server.port, user: 'postgres', options })
+  onTestFinished(async () => {
+    await client.end()
+    await server.dispose()
+  })
+  await client.connect()
+  await client.query('create table sizes as select 60000000 as n')
+  const answer = await client.query("select length(repeat('é€', n) || 'x') from sizes").then(
+    ({ rows }) => rows[0].length,
+    (error: pg.DatabaseError) => error.code,
+  )
+  expect([120_000_001, '53200']).toContain(answer)
+  expect((await client.query('table sizes')).rows).toEqual([{ n: 60_000_000 }])
+})

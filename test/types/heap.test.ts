@@ -24,3 +24,12 @@ test.each([
   expect(await answer(question, false)).toBe(afterGarbage)
   expect(await answer(question, true)).toBe(besideLiving)
 })
+
+test.each([[[]], [['--max-semi-space-size=64']], [['--max_semi_space_size=3']]])(
+  'the limit is that of old objects, with the flags %j',
+  async (more) => {
+    const program = `import { heapBytesMax } from '${HEAP}'; console.log(String(heapBytesMax() / 2 ** 20))`
+    const flags = ['--max-old-space-size=160', ...more, '--input-type=module', '--eval']
+    expect((await promisify(execFile)(process.execPath, [...flags, program])).stdout).toBe('160\n')
+  },
+)

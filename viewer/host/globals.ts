@@ -4,6 +4,7 @@ export { Buffer } from './buffer.ts'
 export const process = {
   env: {} as Record<string, string>,
   argv: [] as string[],
+  execArgv: [] as string[],
   version: '',
   versions: {} as Record<string, string>,
   platform: 'browser',
