@@ -1,7 +1,7 @@
 /**
  * A distributed cluster on this machine, whose nodes outlive the command that starts them. All of it lies in one folder:
  *
- *     cluster.json      the nodes' names and ports
+ *     cluster.json      the nodes' names and ports; `isNew` until the first of them has served
  *     node1/            a node's store        node1.log   what it says        node1.pid   its process, while it runs
  */
 
@@ -22,7 +22,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type pg from 'pg'
 import { VOTERS_MAX } from '../../replication/raft/members.ts'
-import { readIdentity } from '../../server/cluster/members/identity.ts'
+import { REMOVED, readIdentity } from '../../server/cluster/members/identity.ts'
 import { freePortFrom } from '../free-port.ts'
 import { connected, replicationStatus } from '../replication/replication.ts'
 import { inTurn, withoutLinks } from '../turns.ts'
@@ -44,7 +44,14 @@ export interface LocalNode {
   readonly clusterPort: number
 }
 
+interface List {
+  readonly nodes: readonly LocalNode[]
+  readonly isNew?: true
+}
+
 type Fill = (store: string) => Promise<unknown>
+
+class FormerStore extends Error {}
 
 /** Silence would look like a hang. */
 function tellingIfLong<T>(what: () => string, waiting: Promise<T>): Promise<T> {
@@ -56,7 +63,8 @@ function tellingIfLong<T>(what: () => string, waiting: Promise<T>): Promise<T> {
 export class LocalCluster {
   readonly folder: string
   nodes: readonly LocalNode[]
-  #hasServed = false
+  /** Only then may a node begin with nothing: later that would be an empty cluster in the place of one whose disks are missing. */
+  #isNew: boolean
 
   static isIn(folder: string): boolean {
     return existsSync(join(folder, 'cluster.json'))
@@ -105,14 +113,14 @@ export class LocalCluster {
     try {
       await fill?.(join(folder, nodes[0]!.name))
       // Not before: `start` would make an empty cluster of a folder whose filling was broken off.
-      writeNodes(folder, nodes)
+      writeList(folder, { nodes, isNew: true })
       cluster = new LocalCluster(folder)
       await cluster.start()
       return cluster
     } catch (error) {
       await cluster?.stop()
       // Clients may have written there already.
-      if (cluster instanceof LocalCluster && cluster.#hasServed)
+      if (cluster instanceof LocalCluster && !cluster.#isNew)
         throw new Error(`${(error as Error).message}\nTo go on: alopex-cluster start --data ${folder}`)
       for (const name of ['cluster.json', ...nodes.flatMap(({ name }) => [name, `${name}.log`])])
         rmSync(join(folder, name), { recursive: true, force: true })
@@ -123,7 +131,9 @@ export class LocalCluster {
   constructor(folder: string) {
     if (!LocalCluster.isIn(folder)) throw new Error(`there is no cluster in ${folder}: alopex-cluster init makes one`)
     this.folder = resolve(folder)
-    this.nodes = (JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as LocalCluster).nodes
+    const list = JSON.parse(readFileSync(join(folder, 'cluster.json'), 'utf8')) as List
+    this.nodes = list.nodes
+    this.#isNew = list.isNew === true
   }
 
   /** Undefined: it has no node of that name in the cluster with that id. */
@@ -140,6 +150,11 @@ export class LocalCluster {
     if (this.nodes.length === 0) return { started: [], removed: [] }
     const stopped = this.nodes.filter((node) => this.pidOf(node) === undefined)
     const members = this.nodes.filter(({ name }) => existsSync(join(this.folder, name, 'node.json')))
+    if (members.length === 0 && !this.#isNew)
+      throw new Error(
+        `${this.folder} has none of its nodes' stores (${this.nodes.map(({ name }) => name).join(', ')}): ` +
+          'mount or put them back. For a new, empty cluster, delete the folder and run alopex-cluster init',
+      )
     // Together: each waits for a majority.
     const started = await Promise.allSettled(
       stopped.filter((node) => members.includes(node)).map((node) => this.#launch(node, members)),
@@ -180,7 +195,8 @@ export class LocalCluster {
         throw new Error(`${name} did not start: ${/^alopex-server: (.*)/m.exec(said())?.[1] ?? `see ${log}`}`)
       await sleep(LOOK_MS)
     }
-    this.#hasServed = true
+    if (this.#isNew) writeList(this.folder, { nodes: this.nodes })
+    this.#isNew = false
     child.unref()
   }
 
@@ -196,6 +212,7 @@ export class LocalCluster {
         ({ name, state }) =>
           state !== 'leading' && state !== 'streaming' && this.nodes.some((own) => own.name === name),
       )
+      if (behind?.state === 'unreachable') await this.#refuseFormerStore(behind.name)
       if (behind !== undefined) return `${behind.name} is ${behind.state}`
       const voters = Math.min(VOTERS_MAX, nodes.length - 1 + (nodes.length % 2))
       if (nodes.filter(({ votes }) => votes).length < voters) return 'not all vote yet'
@@ -204,6 +221,7 @@ export class LocalCluster {
       return undefined
     }
     const passing = (error: Error & { readonly code?: string }): string => {
+      if (error instanceof FormerStore) throw error
       if (error.code?.startsWith('28') === true) throw new Error(`the nodes run, but cannot be asked: ${error.message}`)
       return error.message
     }
@@ -215,6 +233,17 @@ export class LocalCluster {
       if (performance.now() > end)
         throw new Error(`the nodes do not all serve: ${lack}\nTheir logs are in ${this.folder}`)
     }
+  }
+
+  /** A node that was removed may have joined anew under its name; the store that it had before never serves again. */
+  async #refuseFormerStore(name: string): Promise<void> {
+    const node = this.nodes.find((own) => own.name === name)!
+    const asking = { ...reach(node), connectionTimeoutMillis: ASKING_MS, query_timeout: ASKING_MS }
+    const said = await connected(asking, async () => '').catch((error: Error) => error.message)
+    if (said.includes(REMOVED))
+      throw new FormerStore(
+        `${join(this.folder, name)} is the store of a node that was removed, and another ${name} has joined since: put that one's store there`,
+      )
   }
 
   /** The members that run and were started in another way. None where the cluster does not say: that must not keep it from being stopped. */
@@ -254,7 +283,7 @@ export class LocalCluster {
   /** Stops a node that is a member no longer, for good. Its store stays. */
   async forget(node: LocalNode): Promise<void> {
     this.nodes = this.nodes.filter(({ name }) => name !== node.name)
-    writeNodes(this.folder, this.nodes)
+    writeList(this.folder, { nodes: this.nodes })
     await this.stop([node])
   }
 
@@ -274,9 +303,9 @@ export class LocalCluster {
 
 const reach = ({ port }: LocalNode): pg.ClientConfig => ({ host: HOST, port, user: process.env.PGUSER ?? 'postgres' })
 
-function writeNodes(folder: string, nodes: readonly LocalNode[]): void {
+function writeList(folder: string, list: List): void {
   const file = join(folder, 'cluster.json')
-  writeFileSync(`${file}.new`, `${JSON.stringify({ nodes }, undefined, 2)}\n`, { flush: true })
+  writeFileSync(`${file}.new`, `${JSON.stringify(list, undefined, 2)}\n`, { flush: true })
   renameSync(`${file}.new`, file)
 }
 

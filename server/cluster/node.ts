@@ -42,7 +42,7 @@ import type { ThreadLine } from './far/messages.ts'
 import { addressOf, type Contact, warnOfOtherHost } from './members/contact.ts'
 import { Copies } from './members/copies.ts'
 import { Entrance } from './members/entrance.ts'
-import { type Identity, type Member, writeIdentity } from './members/identity.ts'
+import { type Identity, type Member, REMOVED, writeIdentity } from './members/identity.ts'
 import { LOOK_MS, Membership } from './members/membership.ts'
 import {
   type Agreement,
@@ -80,7 +80,6 @@ const CATCH_UP_MS = 5000
 const COUNTED_MS = 3 * LOOK_MS
 /** A primary that stops waits so long for its successor. */
 const STEP_DOWN_MS = 1000
-const REMOVED = 'this node was removed from its cluster'
 
 export const credentialsOf = ({ network, address }: NodeOptions, secret: Buffer): Credentials | undefined =>
   network && memberCredentials(secret, network.host, [...new Set([network.host, addressOf(address).host])])

@@ -2,7 +2,16 @@
 
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
@@ -114,6 +123,38 @@ test('a stop says for which node it waits', { timeout: LIMIT_MS }, async () => {
   const [told] = await once(stopping.stderr, 'data').finally(() => process.kill(pid, 'SIGCONT'))
   expect(String(told)).toMatch(/^waiting for node1 to stop/)
   expect(await once(stopping, 'close')).toEqual([0, null])
+})
+
+test('no empty cluster starts in the place of one whose stores are missing', { timeout: LIMIT_MS }, async () => {
+  const port = await freePorts()
+  await cluster('init', '--data', 'gone', '--nodes', '1', '--port', `${port}`, '--cluster-port', `${port + 1}`)
+  onTestFinished(async () => void (await cluster('stop', '--data', 'gone')))
+  await cluster('stop', '--data', 'gone')
+  const [store, aside] = [join(folder, 'gone', 'node1'), join(folder, 'aside')]
+  renameSync(store, aside)
+  // As a mount point is.
+  mkdirSync(store)
+  const refused = await cluster('start', '--data', 'gone')
+  expect(refused).toEqual({ code: 1, text: expect.stringContaining("has none of its nodes' stores (node1)") })
+  renameSync(aside, store)
+  expect((await cluster('start', '--data', 'gone')).code).toBe(0)
+})
+
+test('the former store of a node that has joined anew is named', { timeout: LIMIT_MS }, async () => {
+  const port = await freePorts()
+  const ofAnew = (...args: string[]) => cluster(...args, '--data', 'anew')
+  await ofAnew('init', '--nodes', '3', '--port', `${port}`, '--cluster-port', `${port + 3}`)
+  onTestFinished(async () => void (await ofAnew('stop')))
+  const own = new LocalCluster(join(folder, 'anew'))
+  await own.stop(own.nodes.slice(2))
+  expect((await cluster('remove', 'node3', '-h', '127.0.0.1', '-p', `${port}`)).code).toBe(0)
+  const [store, former] = [join(own.folder, 'node3'), join(folder, 'former')]
+  renameSync(store, former)
+  expect((await ofAnew('start')).code).toBe(0)
+  await own.stop(own.nodes.slice(2))
+  rmSync(store, { recursive: true })
+  renameSync(former, store)
+  expect(await ofAnew('start')).toEqual({ code: 1, text: expect.stringContaining('of a node that was removed') })
 })
 
 test('a folder that is still being filled is no cluster to start', async () => {

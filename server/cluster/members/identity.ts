@@ -4,6 +4,9 @@ import { join } from 'node:path'
 import type { ReplicationPolicy } from '../../../sql/session/nodes/cluster.ts'
 import type { Contact } from './contact.ts'
 
+/** What a node says that has heard of it. */
+export const REMOVED = 'this node was removed from its cluster'
+
 export interface Identity {
   readonly cluster: string
   readonly id: number
