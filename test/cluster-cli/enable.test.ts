@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect, onTestFinished, test } from 'vitest'
 import { freePortFrom } from '../../cluster-cli/free-port.ts'
-import { addressOf, type Status } from '../../cluster-cli/replication/replication.ts'
+import { addressOf, type Status, statusOfPrimary } from '../../cluster-cli/replication/replication.ts'
 import { connectTo } from '../../server/connect.ts'
 import { makeCertificate } from '../server/fixture.ts'
 import { LIMIT_MS } from '../support/cluster.ts'
@@ -97,3 +97,12 @@ test(
   },
   LIMIT_MS,
 )
+
+test('a server on its own becomes a primary without an error in its log', async () => {
+  const server = await startAlopex()
+  onTestFinished(() => server.dispose())
+  const { nodes } = await statusOfPrimary({ host: server.host, port: server.port, user: 'postgres' })
+  expect(nodes.map(({ role }) => role)).toEqual(['primary'])
+  await server.stop()
+  expect(server.said).not.toContain('alopex_node_invite')
+})

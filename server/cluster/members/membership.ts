@@ -487,7 +487,10 @@ export class Membership {
   async #awaitSuccessor(isSoFar: () => boolean): Promise<void> {
     for (let waited = 0; !isSoFar(); waited += 10) {
       if (waited > this.#options.clusterTimeoutMs())
-        throw sqlError('55000', 'the replica did not take over: this node is the primary still')
+        throw sqlError(
+          '55000',
+          `the replica did not take over: "${this.#roster.nameOf(this.#roster.self)}" is the primary still`,
+        )
       await sleep(10)
     }
   }
