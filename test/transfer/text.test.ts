@@ -485,3 +485,9 @@ test('short dates with dashes may begin with the year', async () => {
     rows: ['(1999-12-31,2024-01-05,2024-02-01)'],
   })
 })
+
+test('a row that lacks cells is named', async () => {
+  const said = async (contents: string) => describe(await understand(fileOf(contents), {}, QUIET, []))
+  expect(await said('a,b,c\n1,2,3\n4,5')).toContain('as in a file that was cut off, get NULLs: 1, in line 3')
+  expect(await said('a,b,c\n1,2,3\n4,5,\n')).not.toContain('cut off')
+})

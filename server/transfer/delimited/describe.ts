@@ -8,7 +8,8 @@ const ORDERS = { dmy: 'days before months', mdy: 'months before days', ymd: 'yea
 const CELL_WIDTH = 24
 
 export function describe(understood: Understood): string {
-  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks, nothings, joined } = understood
+  const { path, encoding, layout, conventions, columns, rows, first, blanks, marks, nothings, joined, shorts } =
+    understood
   const { separator, header, above } = layout
   const has = (...types: readonly string[]): boolean => columns.some(({ type }) => types.includes(type))
   const said = [
@@ -27,6 +28,10 @@ export function describe(understood: Understood): string {
     lines.push(`cells like N/A or - among numbers, dates or booleans are taken for NULL: ${tallied(nothings)}`)
   if (joined.count > 0)
     lines.push(`lines that look like rows are taken for one cell, as they stand in quotes: ${tallied(joined)}`)
+  if (shorts.count > 0)
+    lines.push(
+      `rows with fewer than ${layout.width} cells, as in a file that was cut off, get NULLs: ${tallied(shorts)}`,
+    )
   const table = columns.map(({ name, type, typeThere }, i) => [
     name,
     typeThere ?? type,

@@ -48,6 +48,8 @@ export interface Understood {
   readonly nothings: Tally
   /** Rows with a cell whose lines would be rows without its quotes. */
   readonly joined: Tally
+  /** Rows with fewer cells than the table has, as the last of a file that was cut off. */
+  readonly shorts: Tally
 }
 export interface Tally {
   count: number
@@ -94,6 +96,7 @@ export async function understand(
   const blanks: Tally = { count: 0, firstLine: 0 }
   const marks: Tally = { count: 0, firstLine: 0 }
   const joined: Tally = { count: 0, firstLine: 0 }
+  const shorts: Tally = { count: 0, firstLine: 0 }
   const nothings = names.map((): Tally => ({ count: 0, firstLine: 0 }))
   const study = new TableStudy(layout.width)
   const first: string[][] = []
@@ -106,6 +109,7 @@ export async function understand(
       if (fields[i] === NULL_MARK && isMissing(NULL_MARK, inQuotes.includes(i), layout)) note(marks, line)
       else if (i < nothings.length && fields[i]!.trim() !== '' && isNothing(fields[i]!)) note(nothings[i]!, line)
     if (inQuotes.some((place) => mayHideRows(fields[place]!, layout))) note(joined, line)
+    if (fields.length < layout.width) note(shorts, line)
     if (++rows <= SHOWN_ROWS) first.push(fields)
   }
   progress.end()
@@ -128,6 +132,7 @@ export async function understand(
     blanks,
     marks,
     joined,
+    shorts,
     nothings: {
       count: nulled.reduce((sum, { count }) => sum + count, 0),
       firstLine: Math.min(...nulled.map(({ firstLine }) => firstLine)),
