@@ -73,6 +73,7 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   if (named && adding.fresh && constraintNamed(table, node.conname!)?.type === 'c')
     throw sqlError('42710', `check constraint "${node.conname}" already exists`)
   if (named) requireFree(table, node.conname!)
+  if (node.is_no_inherit === true) requireOwnRows(table)
   const name = named ? node.conname! : checkName(ddl, table, check)
   const row: ConstraintRow = {
     oid: ddl.editor.nextOid(),
@@ -88,6 +89,12 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   if (!adding.fresh && row.validated) await validateCheck(ddl, table, row)
   append(ddl, tableOid, row)
   return row
+}
+
+/** A check that is NO INHERIT would hold for no row of a partitioned table. */
+export function requireOwnRows({ name, partitioning }: RelationRow): void {
+  if (partitioning !== undefined)
+    throw sqlError('42P16', `cannot add NO INHERIT constraint to partitioned table "${name}"`)
 }
 
 /** The table defines a check that it has inherited. */
