@@ -326,7 +326,10 @@ export const REGRESSION_RESULTS: Readonly<
   corr: [1, (s) => (s.xx === 0 || s.yy === 0 ? null : s.xy / Math.sqrt(s.xx * s.yy))],
 }
 const REGRESSIONS: AggregateTable = {
-  [`regr_count${PAIR}`]: regression(0, (s) => s.count),
+  [`regr_count${PAIR}`]: {
+    strict: true,
+    bind: () => ({ init: () => 0, step: (count: number) => count + 1, final: (count: number) => count }),
+  },
   ...Object.fromEntries(
     Object.entries(REGRESSION_RESULTS).map(([name, [rowsMin, final]]) => [
       `${name}${PAIR}`,
