@@ -79,3 +79,13 @@ test.each([
   await expect(large.query('select length(jsonb_agg(m)::text) from many m')).rejects.toMatchObject({ code: '53200' })
   expect((await other.query('select count(*)::int from many')).rows).toEqual([{ count: 500_000 }])
 })
+
+test.each([
+  ["'a' like 'a' escape repeat('ab', 65000000)", '22025'],
+  ["'a' similar to 'a' escape repeat('ab', 65000000)", '22025'],
+  ["translate('a', 'a', repeat('ab', 65000000))", '54000'],
+  ["to_number(repeat('12', 65000000), '9')", '54000'],
+  ["translate('a', 'a', repeat('ab', 20000000))", '53200'],
+])('a text is not cut into more characters than a list holds: %s', async (sql, code) => {
+  await expect(large.query(`select ${sql}`)).rejects.toMatchObject({ code })
+})

@@ -2,9 +2,11 @@
  * PostgreSQL's extension fuzzystrmatch (manual, appendix F.16): the changes that lead from one text to another, and codes that
  * English words of the same sound share. Double Metaphone is missing.
  */
+
 import { doubleMetaphone } from 'double-metaphone'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
+import { charactersOf } from '../text/chars.ts'
 import { metaphone } from './metaphone.ts'
 
 const LENGTH_MAX = 255
@@ -18,7 +20,7 @@ const EVEN: Costs = { insert: 1, remove: 1, replace: 1 }
 
 /** What the cheapest way from one text to the other costs, by characters. */
 function distance(from: string, to: string, { insert, remove, replace }: Costs): number {
-  const [left, right] = [[...from], [...to]]
+  const [left, right] = [charactersOf(from), charactersOf(to)]
   if (left.length === 0) return right.length * insert
   if (right.length === 0) return left.length * remove
   if (left.length > LENGTH_MAX || right.length > LENGTH_MAX)

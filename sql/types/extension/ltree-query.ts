@@ -4,8 +4,10 @@
  *     level        * | [!]label[%@*] | label…     then how often: {n} {n,} {,m} {n,m}; `*` alone is any number
  *     %            words between underscores      @  whatever its case      *  what begins so
  */
+
 import { sqlError } from '../error.ts'
 import { lower } from '../text/case.ts'
+import { charactersOf } from '../text/chars.ts'
 import { finishedLabel, isLabelCharacter, LEVELS_MAX, unexpected, unexpectedEnd } from './ltree-text.ts'
 
 export interface LabelPattern {
@@ -53,7 +55,7 @@ class Reader {
   #at = 0
 
   constructor(text: string) {
-    this.#characters = [...text]
+    this.#characters = charactersOf(text)
   }
 
   levels(): PatternLevel[] {

@@ -1,5 +1,7 @@
 /** ltxtquery: labels joined by `&`, `|` and `!`, wherever in a path they stand. `!` binds first, `|` last. */
+
 import { type SqlError, sqlError } from '../error.ts'
+import { charactersOf } from '../text/chars.ts'
 import { type LabelPattern, printLabel } from './ltree-query.ts'
 import { finishedLabel, isLabelCharacter } from './ltree-text.ts'
 
@@ -57,7 +59,7 @@ class Reader {
   #at = 0
 
   constructor(text: string) {
-    this.#characters = [...text]
+    this.#characters = charactersOf(text)
   }
 
   whole(): Node {

@@ -12,7 +12,7 @@ import { oid } from '../../../storage/keys/brand.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionBody, type FunctionTable, scalar } from '../function.ts'
 import { builtinTypesByName } from '../registry.ts'
-import { compareText } from '../text/chars.ts'
+import { charactersOf, compareText } from '../text/chars.ts'
 import type { Type } from '../type.ts'
 import type { ArrayValue, Value } from '../value.ts'
 import { type LabelPattern, matchesLabel, matchesPath, readPathQuery } from './ltree-query.ts'
@@ -31,7 +31,7 @@ function readPath(text: string): string {
   const levels = text.split('.').length
   if (levels > LEVELS_MAX)
     throw sqlError('54000', `number of ltree labels (${levels}) exceeds the maximum allowed (${LEVELS_MAX})`)
-  const characters = [...text]
+  const characters = charactersOf(text)
   let from = 0
   for (let at = 0; at < characters.length; at++) {
     const character = characters[at]!

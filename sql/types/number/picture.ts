@@ -2,9 +2,11 @@
  * The picture of a number in to_char and to_number ('FM999,990.00'): its patterns in order and what they say together.
  * Source: PostgreSQL manual, "Template Patterns for Numeric Formatting".
  */
+
 import { LRUCache } from 'lru-cache'
 import { passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
+import { charactersOf } from '../text/chars.ts'
 
 export type Pattern =
   | 'comma'
@@ -101,7 +103,7 @@ const wrong = (message: string, detail?: string) => sqlError('42601', message, d
 
 function nodesOf(text: string): Node[] {
   const nodes: Node[] = []
-  const characters = [...text]
+  const characters = charactersOf(text)
   for (let i = 0; i < characters.length;) {
     passNode()
     const rest = characters.slice(i, i + 4).join('')

@@ -4,8 +4,10 @@
  * Locale symbols are those of the C locale: '.', ',', and a blank for currency.
  * Source: PostgreSQL manual, "Data Type Formatting Functions".
  */
+
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
+import { charactersOf } from '../text/chars.ts'
 import { type Int64, Numeric } from '../value.ts'
 import { toExponential } from './float-text.ts'
 import { roundHalfEven } from './int.ts'
@@ -336,7 +338,7 @@ class TextReader {
 
   constructor(picture: Picture, text: string) {
     this.#p = picture
-    this.#in = [...text]
+    this.#in = charactersOf(text)
   }
 
   #done(): boolean {

@@ -10,7 +10,7 @@
 import { notSupported, sqlError } from '../error.ts'
 import { type FunctionBody, scalar } from '../function.ts'
 import { initcap, lower, upper } from './case.ts'
-import { compareText, trimBlanks } from './chars.ts'
+import { charactersOf, compareText, trimBlanks } from './chars.ts'
 import { type FoldVersion, folder, isSpelled } from './fold.ts'
 import { like } from './like.ts'
 
@@ -168,7 +168,7 @@ function systemOrder(language: string, options: Intl.CollatorOptions): (a: strin
 
 /** Strings of the same letters: a sign comes before a letter, and signs go by their code points. */
 function compareSigns(a: string, b: string): number {
-  const [x, y] = [[...a], [...b]]
+  const [x, y] = [charactersOf(a), charactersOf(b)]
   const at = x.findIndex((c, i) => c !== y[i])
   if (at < 0 || at >= y.length) return x.length - y.length
   const [c, d] = [x[at]!, y[at]!]
@@ -241,11 +241,7 @@ function simpleCase(language: string): CaseMapping {
   return {
     upper: turkishUpper,
     lower: turkishLower,
-    initcap: (s) =>
-      turkishLower(s).replace(
-        /[\p{L}\p{N}]+/gu,
-        (word) => turkishUpper([...word][0]!) + word.slice([...word][0]!.length),
-      ),
+    initcap: (s) => turkishLower(s).replace(/[\p{L}\p{N}]+/gu, (word) => word.replace(/^./su, turkishUpper)),
   }
 }
 

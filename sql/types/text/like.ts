@@ -8,7 +8,7 @@ import { lookUp, passNode } from '../deadline.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar } from '../function.ts'
 import { lower } from './case.ts'
-import { widthAt } from './chars.ts'
+import { hasSeveralCharacters, widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { doubled, Pieces, STRING_MAX } from './long.ts'
 import { type Sought, storedLike } from './stored-like.ts'
@@ -160,7 +160,7 @@ const bytesText = (b: Uint8Array): string => Buffer.from(b.buffer, b.byteOffset,
 /** LIKE … ESCAPE: the pattern with backslash as its escape. */
 function likeEscape(pattern: string, escapeText: string): string {
   if (escapeText === '') return doubled(pattern, '\\')
-  if ([...escapeText].length > 1) throw invalidEscape()
+  if (hasSeveralCharacters(escapeText)) throw invalidEscape()
   if (escapeText === '\\') return pattern
   const out = new Pieces(STRING_MAX)
   let escaped = false

@@ -4,7 +4,9 @@
  * mistakes the one is reported that PostgreSQL reports.
  * Source: PostgreSQL manual, "POSIX Regular Expressions"; Henry Spencer's re_syntax(n).
  */
+
 import { type SqlError, sqlError } from '../error.ts'
+import { charactersOf } from './chars.ts'
 import { CLASSES } from './regex-characters.ts'
 
 export interface RegexFlags {
@@ -76,7 +78,7 @@ export class TokenReader {
 
   constructor(text: string, given: RegexFlags) {
     if (text.length > LENGTH_MAX) throw invalid('regular expression is too complex')
-    this.#source = [...text]
+    this.#source = charactersOf(text)
     this.flags = this.#prefixes(given)
     this.current = this.#read()
   }

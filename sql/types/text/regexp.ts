@@ -7,7 +7,7 @@ import { arrayTooLarge, ITEMS_MAX } from '../array/shape.ts'
 import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
-import { apart, charIndex, unitOffset } from './chars.ts'
+import { apart, charIndex, hasSeveralCharacters, unitOffset } from './chars.ts'
 import { invalidEscape } from './like.ts'
 import { Pieces, STRING_MAX } from './long.ts'
 import { type Match, matches, parseFlags, type Regex, regex } from './regex.ts'
@@ -179,7 +179,7 @@ function substringOf(s: string, pattern: string): string | null {
 
 /** SIMILAR TO's pattern as an ARE. An escaped double quote separates the part that substring(… similar …) returns. */
 function similarEscape(pattern: string, escapeText: string | undefined): string {
-  if (escapeText !== undefined && [...escapeText].length > 1) throw invalidEscape()
+  if (escapeText !== undefined && hasSeveralCharacters(escapeText)) throw invalidEscape()
   const mark = escapeText === undefined ? '\\' : escapeText === '' ? undefined : escapeText
   const out = new Pieces(STRING_MAX)
   out.add('^(?:')

@@ -9,7 +9,7 @@ import { sqlError } from '../error.ts'
 import { type FunctionTable, scalar, set } from '../function.ts'
 import { ArrayValue, type Value } from '../value.ts'
 import { initcap, lower, upper } from './case.ts'
-import { apart, charIndex, charLength, hasSurrogate, sliceChars, widthAt } from './chars.ts'
+import { apart, charactersOf, charIndex, charLength, hasSurrogate, sliceChars, widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
 import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
@@ -78,7 +78,7 @@ function replace(s: string, from: string, to: string): string {
 
 /** Cuts characters of a set from either end. */
 function trimSet(s: string, characters: string, left: boolean, right: boolean): string {
-  const all = new Set(characters)
+  const all = new Set(charactersOf(characters))
   let from = 0
   let to = s.length
   if (left) while (from < to && all.has(s.slice(from, from + widthAt(s, from)))) from += widthAt(s, from)
@@ -87,10 +87,10 @@ function trimSet(s: string, characters: string, left: boolean, right: boolean): 
 }
 
 function translate(s: string, from: string, to: string): string {
-  const targets = [...to]
+  const targets = charactersOf(to)
   const map = new Map<string, string>()
   let i = 0
-  for (const c of from) {
+  for (const c of charactersOf(from)) {
     if (!map.has(c)) map.set(c, targets[i] ?? '')
     i++
   }
@@ -143,7 +143,7 @@ function splitPart(s: string, separator: string, n: number): string {
 
 function characters(s: string): string[] {
   if (s.length > 2 * ITEMS_MAX) throw arrayTooLarge()
-  return [...s]
+  return charactersOf(s)
 }
 
 function fieldsOf(s: string, separator: string): string[] {
