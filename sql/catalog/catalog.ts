@@ -38,7 +38,7 @@ export interface Catalog extends TypeLookup {
   relations(): Iterable<RelationRow>
   /** Some table has row-level security. */
   readonly hasRowSecurity: boolean
-  /** Foreign keys of other tables (and its own) that point at this table. */
+  /** Foreign keys of other tables (and its own) that point at this table. By oid: in that order their actions run. */
   referencing(table: Oid): readonly { readonly table: RelationRow; readonly constraint: ConstraintRow }[]
   /** Tables that inherit from this one directly, its partitions among them; of an index those attached to it. By oid. */
   children(parent: Oid): readonly RelationRow[]

@@ -15,7 +15,7 @@ import type { Compiled, CompileEnv } from './env.ts'
 import { compilePredicate, compileRow } from './expression/compile.ts'
 import { keyTable } from './hashing.ts'
 import { Replay, RowStore } from './memory/row-store.ts'
-import { collectEndings, runEndings } from './modify/statement-end.ts'
+import { collectEndings } from './modify/statement-end.ts'
 import { BATCH_ROWS, type Execution, type Operator, Pause, type RowBatch, SLICE_OVER, type Steps } from './operator.ts'
 import { newStretch, Pace, paced, stopOf } from './pace.ts'
 import { compileKept, keepingRows, workKey } from './rescan.ts'
@@ -62,7 +62,7 @@ export function compileWith(plan: Of<'with'>, around: CompileEnv): Operator {
           yield* finish(x, ctes[i]!, replays[i]!)
         }
         if (hasActions) txn.hideFrom(outer)
-        if (endings !== undefined) yield* runEndings(x, endings)
+        if (endings !== undefined) yield* endings.run(x)
       } finally {
         for (const replay of replays) replay.close()
       }

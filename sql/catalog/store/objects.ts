@@ -250,7 +250,9 @@ export class Objects {
     for (const constraint of table.constraints) {
       if (constraint.foreignKey === undefined) continue
       const target = constraint.foreignKey.table
-      this.#references.set(target, [...this.referencing(target), { table, constraint }])
+      const others = this.referencing(target)
+      const at = others.findLastIndex((other) => other.constraint.oid < constraint.oid) + 1
+      this.#references.set(target, others.toSpliced(at, 0, { table, constraint }))
     }
   }
 

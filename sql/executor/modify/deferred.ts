@@ -61,9 +61,12 @@ export class DeferredChecks {
     return mode?.deferred ?? constraint.initiallyDeferred
   }
 
-  add(check: DeferredCheck): void {
-    if (this.#pending === 0) this.#firstOpen = this.#journal.length
-    this.#journal.push({ kind: 'check', check, done: false })
+  /** `place`: a mark of the same row's, before whose checks it comes. */
+  add(check: DeferredCheck, place = this.#journal.length): void {
+    this.#firstOpen = this.#pending === 0 ? place : Math.min(place, this.#firstOpen)
+    const entry = { kind: 'check', check, done: false } satisfies Entry
+    if (place === this.#journal.length) this.#journal.push(entry)
+    else this.#journal.splice(place, 0, entry)
     this.#pending++
   }
 

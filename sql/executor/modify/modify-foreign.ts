@@ -41,8 +41,8 @@ import { CHANGED, changedByTrigger, type NotYet, pauseFor, TableRun } from './mo
 import { constraintOf, type IndexWriter, sameImage, type TableWriter, tableWriter } from './modify-table.ts'
 import { newestPlace } from './recheck.ts'
 import { type Destination, destination } from './route.ts'
-import { endingsOf } from './statement-end.ts'
-import { type Happened, type TriggerRun, tellsSync } from './triggers.ts'
+import { type Ending, endingsOf, type Part } from './statement-end.ts'
+import { type Happened, KEY_TRIGGERS, type TriggerRun, tellsSync } from './triggers.ts'
 
 type Event =
   | Happened
@@ -54,7 +54,6 @@ type Event =
 
 type LateCheck = (x: Execution) => Waits<void>
 
-const KEY_TRIGGERS = 'RI_ConstraintTrigger_'
 /** Parents known to be there, by constraint: asked once a statement. */
 const VERIFIED_MAX = 10_000
 /** Events kept before those that may be checked early are. */
@@ -62,7 +61,7 @@ export const EVENTS_MAX = 1024
 /** Events kept behind a child without a parent, which a later row's trigger or function may yet insert. */
 const POSTPONED_MAX = 100_000
 
-export class ForeignQueue {
+export class ForeignQueue implements Part {
   /** When RETURNING reads them: the VERSION_COLUMNS of the rows that are written, in order. */
   versions: number[][] | undefined
   readonly #x: Execution
@@ -86,6 +85,7 @@ export class ForeignQueue {
   constructor(x: Execution, env: CompileEnv) {
     this.#x = x
     this.#env = env
+    endingsOf(x)?.begin(this)
   }
 
   table(table: RelationRow): TableRun {
@@ -126,9 +126,10 @@ export class ForeignQueue {
 
   inserted(writer: TableWriter, key: Key, row: Row): void {
     const first = this.#events.length
+    const firstDeferred = this.#x.deferred?.mark()
     for (const constraint of writer.foreignKeys)
       if (this.#fires(writer, constraint, 'child-insert')) this.#child(writer, constraint, key, row)
-    const happened = this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row)
+    const happened = this.#triggers(writer)?.after(this.#named!, 'insert', undefined, row, firstDeferred)
     const arrives = this.isMoving && this.#hasDeparted && tellsSync(happened)
     this.#tellAround(first, arrives ? { ...happened, isMove: true } : happened)
     if (!this.isMoving) this.#gather(writer, 'insert', undefined, row)
@@ -137,8 +138,9 @@ export class ForeignQueue {
   /** `isOwn`: the transaction itself has written `old`. */
   updated(writer: TableWriter, old: Row, newKey: Key, row: Row, isOwn: boolean): void {
     const first = this.#events.length
+    const firstDeferred = this.#x.deferred?.mark()
     this.#referencesChanged(writer, old, newKey, row, isOwn)
-    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'update', old, row))
+    this.#tellAround(first, this.#triggers(writer)?.after(this.#named!, 'update', old, row, firstDeferred))
     this.#gather(writer, 'update', old, row)
   }
 
@@ -171,10 +173,11 @@ export class ForeignQueue {
   /** `moves`: the row goes to another partition. Only foreign keys to this very partition lose it. */
   deleted(writer: TableWriter, old: Row, moves: boolean): void {
     const first = this.#events.length
+    const firstDeferred = this.#x.deferred?.mark()
     for (const { table, constraint } of writer.referencing)
       if ((!moves || constraint.parent === undefined) && this.#fires(writer, constraint, 'parent-delete'))
         this.#parent(this.#foreignKey(table, constraint), old, undefined)
-    const happened = this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined)
+    const happened = this.#triggers(writer)?.after(this.#named!, 'delete', old, undefined, firstDeferred)
     const departs = moves && tellsSync(happened)
     this.#hasDeparted = departs
     this.#tellAround(first, departs ? { ...happened, isMove: true } : happened)
@@ -291,26 +294,32 @@ export class ForeignQueue {
 
   /** All that the statement's changes ask for, triggers too: those for the end of what it did to its table are told last. */
   *finish(target: TableRun, ...operations: readonly TriggerOperation[]): Waits<void> {
-    for (const operation of operations) this.#tell(target.triggers?.end(operation))
-    this.#kept = 0
-    const endings = this.#events.length === 0 ? undefined : endingsOf(this.#x)
-    if (endings !== undefined) {
-      endings.push(() => this.#round())
-      return
-    }
-    while (this.#events.length > 0) yield* this.#round()
+    const endings = endingsOf(this.#x)
+    if (endings !== undefined) return endings.end(this, () => this.#close(target, operations))
+    this.#close(target, operations)
+    for (let ending = this.takeEnding(); ending !== undefined;) ending = yield* ending()
   }
 
-  /** Works off the events that are there; answers whether that has left new ones. */
-  *#round(): Waits<boolean> {
+  #close({ triggers }: TableRun, operations: readonly TriggerOperation[]): void {
+    for (const operation of operations) this.#tell(triggers?.end(operation))
+  }
+
+  takeEnding(): Ending | undefined {
     const events = this.#events
+    if (events.length === 0) return undefined
     this.#events = []
+    this.#kept = 0
+    return () => this.#round(events)
+  }
+
+  /** Works them off, and gives the new ones that this has left. */
+  *#round(events: readonly Event[]): Waits<Ending | undefined> {
     for (const event of events) {
       yield* this.#work(event)
       if (this.#x.sliceOver()) yield SLICE_OVER
     }
     this.#verified = undefined
-    return this.#events.length > 0
+    return this.takeEnding()
   }
 
   *#work(event: Event): Waits<void> {

@@ -25,8 +25,12 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate } from '../expression/compile.ts'
 import { RowStore } from '../memory/row-store.ts'
 import type { Execution, Instruments, MutableRow, Pause } from '../operator.ts'
+import type { DeferredCheck } from './deferred.ts'
 import { positionsOf } from './modify-table.ts'
 import { sharedByParts } from './statement-end.ts'
+
+/** PostgreSQL checks foreign keys by triggers, whose names begin so. */
+export const KEY_TRIGGERS = 'RI_ConstraintTrigger_'
 
 interface Bound {
   readonly trigger: TriggerRow
@@ -149,12 +153,16 @@ export class TriggerRun {
     return now ?? (old as MutableRow)
   }
 
-  /** What AFTER … FOR EACH ROW is to be told of a row; undefined: nothing. `named`: the statement's table, this or one above. */
+  /**
+   * What AFTER … FOR EACH ROW is to be told of a row; undefined: nothing. `named`: the statement's table, this or one above.
+   * `keysFrom`: the mark of the deferred checks before the row's foreign keys had added theirs.
+   */
   after(
     named: RelationRow,
     operation: TriggerOperation,
     old: Row | undefined,
     row: Row | undefined,
+    keysFrom?: number,
   ): Happened | undefined {
     const all = this.#wanted('after', 'row', operation)
     const isGathered =
@@ -169,7 +177,14 @@ export class TriggerRun {
       if (before !== undefined) changes.old.hold(before)
       if (now !== undefined) changes.new.hold(now)
     }
-    const triggers = all.filter((bound) => this.#holds(bound, old, row) && !this.#defers(bound, operation, before, now))
+    let place = keysFrom
+    const triggers = all.filter((bound) => {
+      if (!this.#holds(bound, old, row)) return false
+      const check = this.#deferred(bound, operation, before, now)
+      if (check === undefined) return true
+      this.#x.deferred!.add(check, place !== undefined && bound.trigger.name < KEY_TRIGGERS ? place++ : undefined)
+      return false
+    })
     if (triggers.length === 0) return undefined
     const noted = (this.#noted ??= new RowStore(this.#x))
     return {
@@ -203,16 +218,19 @@ export class TriggerRun {
     return changes
   }
 
-  /** Whether the trigger is told at the end of the transaction; then that is arranged. */
-  #defers(bound: Bound, operation: TriggerOperation, old: Row | undefined, row: Row | undefined): boolean {
+  /** What tells the trigger at the end of the transaction; undefined: it does not wait for that. */
+  #deferred(
+    bound: Bound,
+    operation: TriggerOperation,
+    old: Row | undefined,
+    row: Row | undefined,
+  ): DeferredCheck | undefined {
     const { constraint } = bound.trigger
-    const { deferred } = this.#x
-    if (constraint === undefined || deferred?.waits(constraint) !== true) return false
+    if (constraint === undefined || this.#x.deferred?.waits(constraint) !== true) return undefined
     refuseRestricted(this.#x.context as CatalogCallContext, 'fire deferred trigger')
     const { versions } = this
     const tell = () => this.#call(bound.trigger, operation, old, row, NO_TRANSITIONS, versions)
-    deferred.add({ constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, tell, x) })
-    return true
+    return { constraint, table: this.#table.oid, run: (x) => this.#tellDeferred(bound.trigger, tell, x) }
   }
 
   /** A trigger that the transaction has dropped since is not told. */
