@@ -41,6 +41,7 @@ import {
   type ScanOptions,
 } from './engine.ts'
 import { checkNothingIsMissing, forgetConsent } from './missing-files.ts'
+import { refuseOtherFolders, setOthersLogsAside } from './others-files.ts'
 import { rowsOf } from './page.ts'
 
 const ROCKSDB_VERSION = '6.17.3'
@@ -213,6 +214,8 @@ export interface RocksEngine extends Engine {
 export function openRocksEngine(options: EngineOptions): RocksEngine {
   try {
     mkdirSync(options.path, { recursive: true })
+    refuseOtherFolders(options.path)
+    setOthersLogsAside(options.path)
     checkNothingIsMissing(options.path)
   } catch (error) {
     if (error instanceof EngineError) throw error

@@ -74,3 +74,31 @@ test('no empty store is begun where a restore has not finished', { timeout: LIMI
   await expect(server.start()).rejects.toThrow('a restore into it has not finished')
   expect(readdirSync(server.folder)).toEqual(['.restoring-7'])
 })
+
+test("others' logs in the folder are neither deleted nor taken for the store's", { timeout: LIMIT_MS }, async () => {
+  const server = await nodeStarter()('only')
+  const text = 'a line of a log\n'
+  // As logrotate's copytruncate leaves one.
+  const logs = { '20270108.log': text, '202701.log': '', '1.log': text, 'server.log': `${'\0'.repeat(99)}${text}` }
+  await ask(server, 'create table t as select 1')
+  for (const aside of ['aside', 'aside-2']) {
+    await server.kill()
+    for (const [name, contents] of Object.entries(logs)) writeFileSync(join(server.folder, name), contents)
+    await server.start()
+    expect(await ask(server, 'table t')).toEqual([[1]])
+    for (const [name, contents] of Object.entries(logs))
+      expect(readFileSync(join(server.folder, isLogFile(name) ? `${name}.${aside}` : name), 'utf8')).toBe(contents)
+  }
+})
+
+test.each([
+  [['backups', 'contents'], 'a folder of backups'],
+  [['cluster.json', 'node1.log'], 'alopex-cluster start'],
+])('no empty store is begun beside %j', { timeout: LIMIT_MS }, async (entries, cause) => {
+  const server = await nodeStarter()('only')
+  await server.stop()
+  rmSync(server.folder, { recursive: true })
+  for (const entry of entries) mkdirSync(join(server.folder, entry), { recursive: true })
+  await expect(server.start()).rejects.toThrow(cause)
+  expect(readdirSync(server.folder)).toEqual(entries)
+})

@@ -129,7 +129,8 @@ std::vector<std::string> LogsOf(const std::string& folder) {
   if (DIR* dir = opendir(folder.c_str())) {
     while (const dirent* entry = readdir(dir)) {
       const std::string name = entry->d_name;
-      if (name.size() > 4 && name.compare(name.size() - 4, 4, ".log") == 0) logs.push_back(folder + "/" + name);
+      const size_t digits = strspn(name.c_str(), "0123456789");  // server.log is somebody else's
+      if (digits > 0 && name.compare(digits, std::string::npos, ".log") == 0) logs.push_back(folder + "/" + name);
     }
     closedir(dir);
   }
