@@ -67,8 +67,10 @@ export function addTransfer(
           left: table === undefined ? await leftByExport(client) : [],
         }),
         async (client) => {
-          if (from === undefined && !(await hasCaughtUp(client)))
-            process.stderr.write(`warning: the export may lack commits: ${BEHIND}\n`)
+          if (from !== undefined || (await hasCaughtUp(client))) return
+          process.stderr.write(`warning: the export may lack commits: ${BEHIND}\n`)
+          // Its transaction would go to the primary.
+          await client.query('set alopex.pass_writes = off')
         },
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)

@@ -63,3 +63,17 @@ test('at a read replica, with its primary and without', { timeout: LIMIT_MS }, a
   await expect.poll(said('token', 'list')).toContain('does not answer. Still waiting')
   process.kill(reading.pid, 'SIGCONT')
 })
+
+test('a replica that has lost its primary exports what it has', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('first', '--mode', 'primary')
+  const replica = await start('second', '--mode', 'replica', ...following(primary), '-c', 'alopex.cluster_timeout=2s')
+  await ask(primary, 'create table t as select 1 as n')
+  await untilAnswer(replica, 'table t', [[1]])
+  await primary.kill()
+  expect(await cli(replica, 'export', '--to', join(temporaryFolder(), 'all.csv'), '-d', 'postgres')).toMatchObject({
+    code: 0,
+    out: expect.stringContaining('1 row of 1 table'),
+    err: expect.stringContaining('may lack commits'),
+  })
+})
