@@ -132,12 +132,20 @@ function encodeBase64(bytes: Bytes): string {
   if ((source.length * 4) / 3 > TEXT_MAX) throw tooLong()
   const lines: string[] = []
   for (let at = 0; at < source.length; at += 57 * LINES) {
-    lines.push(source.toString('base64', at, at + 57 * LINES).replace(/[^=]{76}/g, '$&\n'))
+    lines.push(inLines(source.toString('base64', at, at + 57 * LINES)))
     lookUp()
   }
   return whole(lines)
 }
 const LINES = 1024
+
+function inLines(symbols: string): string {
+  const lines: string[] = []
+  let at = 0
+  for (; at + 76 <= symbols.length && symbols[at + 75] !== '='; at += 76) lines.push(symbols.slice(at, at + 76))
+  lines.push(symbols.slice(at))
+  return lines.join('\n')
+}
 
 /** Four symbols are three bytes; white space is skipped; '=' may only fill the last group. */
 function decodeBase64(text: string): Bytes {
