@@ -2,7 +2,7 @@
  * What people keep in a data folder, or take for one. RocksDB takes every `<digits>.log` for its write-ahead log: it would read a
  * `20270108.log`, find no commits, and delete it. And it begins a new store in any folder that has none.
  */
-import { closeSync, existsSync, openSync, readdirSync, readSync, renameSync } from 'node:fs'
+import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, renameSync } from 'node:fs'
 import { join } from 'node:path'
 import { EngineError } from './engine.ts'
 import { isLogFile } from './missing-files.ts'
@@ -10,11 +10,13 @@ import { isLogFile } from './missing-files.ts'
 /** RocksDB numbers all its files with one counter, and writes six digits at least. */
 const NUMBERED = /^(?:MANIFEST-|OPTIONS-)(\d+)$|^(\d+)\.sst$/
 const DIGITS_MIN = 6
-/** A date lies further ahead of the store's own numbers. */
+/** A date lies further ahead of the store's own numbers, unless an earlier release has counted on from one. */
 const AHEAD_MAX = 100_000
-/** The seventh byte of a write-ahead log is the type of its first record, which is below a tab. */
-const TYPE_AT = 6
-const TYPE_MAX = 8
+/** So much is read of each end of a file. */
+const END_BYTES = 256
+/** Of a write-ahead log's first record. The last of them is a control character. */
+const HEADER_BYTES = 7
+const TEXT = /^[\t-\r\x1b -~\x80-\xff]+$/
 
 /** Gives others' logs names that RocksDB passes over. Whoever has one open writes on. */
 export function setOthersLogsAside(folder: string): void {
@@ -27,7 +29,7 @@ export function setOthersLogsAside(folder: string): void {
     const [number, path] = [Number.parseInt(name, 10), join(folder, name)]
     const hasOwnName = name === `${String(number).padStart(DIGITS_MIN, '0')}.log`
     try {
-      if (!hasOwnName || (number > highest + AHEAD_MAX && !beginsWithRecord(path))) setAside(path)
+      if (!hasOwnName || isOthers(path, number > highest + AHEAD_MAX)) setAside(path)
     } catch (error) {
       // Programs that share a folder open it at once.
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
@@ -41,11 +43,19 @@ function setAside(path: string): void {
   renameSync(path, aside)
 }
 
-function beginsWithRecord(path: string): boolean {
+/** Whether it holds text, perhaps behind the zeros that logrotate's copytruncate leaves, or is about to. */
+function isOthers(path: string, isFarAhead: boolean): boolean {
   const file = openSync(path, 'r')
   try {
-    const head = Buffer.alloc(TYPE_AT + 1)
-    return readSync(file, head) === head.length && head[TYPE_AT]! <= TYPE_MAX
+    const { size, ino, dev } = fstatSync(file)
+    if (size < HEADER_BYTES)
+      return isFarAhead || [1, 2].map((own) => fstatSync(own)).some((own) => own.ino === ino && own.dev === dev)
+    const textAt = (position: number): string => {
+      const bytes = Buffer.alloc(END_BYTES)
+      return bytes.latin1Slice(0, readSync(file, bytes, 0, END_BYTES, position)).replace(/^\0+/, '')
+    }
+    const [first, last] = [textAt(0), textAt(Math.max(0, size - END_BYTES))]
+    return (first === '' || TEXT.test(first)) && TEXT.test(last) && (first !== '' || last.endsWith('\n'))
   } finally {
     closeSync(file)
   }

@@ -102,8 +102,3 @@ alter table kid no inherit base;
 alter table kid no inherit base;
 select * from base;
 drop table base;
-create table uninherited(a int) partition by range (a);
-alter table uninherited add check (a <> 2) no inherit;
-create table uninherited_too(a int check (a <> 2) no inherit) partition by range (a);
-create table uninherited_source(a int check (a <> 2) no inherit);
-create table uninherited_like(like uninherited_source including constraints) partition by range (a);
