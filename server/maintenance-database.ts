@@ -22,4 +22,4 @@ export async function inMaintenanceDatabase<T>(work: (database: string) => T | P
 
 /** An error that wraps another has that one, or its code, as its cause. */
 const isMissing = (error: unknown): boolean =>
-  error instanceof Error ? isMissing((error as { code?: string }).code) || isMissing(error.cause) : error === '3D000'
+  Error.isError(error) ? isMissing((error as { code?: string }).code) || isMissing(error.cause) : error === '3D000'

@@ -2,6 +2,7 @@
  * Lists of numbers among a statement's values: `{1,2}` for an array, `[1,2]` for a vector. Only the statement knows, so it is
  * asked each time: its tables may have been altered since the last.
  */
+import { isFloat16Array, isFloat32Array, isFloat64Array } from 'node:util/types'
 import type pg from 'pg'
 import utilities from 'pg/lib/utils.js'
 import { FIRST_USER_OID } from '../../sql/catalog/builtin/bootstrap.ts'
@@ -21,8 +22,9 @@ const DENSE: readonly number[] = [vectorType.oid, halfvecType.oid]
 const DENSE_ARRAYS: readonly number[] = [OID.vectorArray, OID.halfvecArray]
 const FLOAT_ARRAYS: readonly number[] = [OID.float4Array, OID.float8Array]
 
+/** Also those of another world, as jest has two. */
 export const isFloats = (value: unknown): value is Floats =>
-  value instanceof Float32Array || value instanceof Float64Array || value instanceof Float16Array
+  isFloat32Array(value) || isFloat64Array(value) || isFloat16Array(value)
 export const isNumbers = (value: unknown): value is Numbers =>
   isFloats(value) || (Array.isArray(value) && value.length > 0 && value.every((each) => typeof each === 'number'))
 const isList = (value: unknown): value is List =>
@@ -59,7 +61,7 @@ async function baseOf(on: Queryable, type = 0): Promise<number> {
 export function forType(list: List, type = 0): unknown {
   if (!isNumbers(list)) return DENSE_ARRAYS.includes(type) ? list.map((each) => each && vectorText(each)) : list
   if (DENSE.includes(type)) return vectorText(list)
-  const isBytes = list instanceof Float64Array ? !FLOAT_ARRAYS.includes(type) : type === OID.bytea
+  const isBytes = isFloat64Array(list) ? !FLOAT_ARRAYS.includes(type) : type === OID.bytea
   return isBytes ? list : Array.from(list)
 }
 

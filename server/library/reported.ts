@@ -5,7 +5,7 @@ import { errorSource } from '../pgwire/error-sources.ts'
 
 export function reported(from: unknown, severity: string): Error {
   // What is no SqlError is a fault of ours: it keeps its stack.
-  if (from instanceof Error && !(from instanceof SqlError)) return Object.assign(from, { code: 'XX000', severity })
+  if (Error.isError(from) && !(from instanceof SqlError)) return Object.assign(from, { code: 'XX000', severity })
   const { message, code, fields } = from as SqlError | Notice
   const error = new DatabaseError(
     message,

@@ -19,7 +19,7 @@ const KNOWN: Readonly<Record<string, readonly [SqlState, string]>> = {
 
 /** An error of Node's file functions. */
 export const isFileError = (error: unknown): error is NodeJS.ErrnoException & { readonly code: string } =>
-  error instanceof Error && 'syscall' in error && 'code' in error && typeof error.code === 'string'
+  typeof error === 'object' && error !== null && 'syscall' in error && 'code' in error && typeof error.code === 'string'
 
 export function fileErrorWords(error: unknown): readonly [SqlState, string] {
   const { code, message } = error as NodeJS.ErrnoException

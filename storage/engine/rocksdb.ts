@@ -198,7 +198,8 @@ function note(file: string, text: string): void {
 }
 
 function engineError(error: unknown, path: string): Error {
-  if (!(error instanceof Error) || error instanceof EngineError) return error as Error
+  // Under jest, the addon's errors are of another world than this module's Error.
+  if (!Error.isError(error) || error instanceof EngineError) return error as Error
   const { code, message } = error as NativeError
   if (code === 'locked') return new EngineError('locked', `the data folder ${path} is in use by another process`)
   // RocksDB may run its own words and a status's message together.

@@ -104,13 +104,28 @@ function load(file) {
   run(module, module.exports, inside, dirname(file))
   return module.exports
 }
-console.log(load(require.resolve('alopex')).Database instanceof vm.runInContext('Function', world))`
-  expect(execFileSync(process.execPath, ['-e', program], { cwd: home, encoding: 'utf8' })).toBe('true\n')
+const { Database } = load(require.resolve('alopex'))
+async function main() {
+  await using db = await Database.open('./worlds')
+  const [{ v }] = await db.query('select $1::vector::text as v', [new Float32Array([1, 2])])
+  const owning = "require('alopex').Database.open('./shared').then((db) => { console.log(); process.stdin.resume().on('end', () => db.close()) })"
+  const owner = require('node:child_process').spawn(process.execPath, ['-e', owning], { stdio: ['pipe', 'pipe', 'inherit'] })
+  await require('node:events').once(owner.stdout, 'data')
+  try {
+    await using shared = await Database.open('./shared')
+    console.log(Database instanceof vm.runInContext('Function', world), v, await shared.execute('create table t as select 1'))
+  } finally {
+    owner.stdin.end()
+  }
+}
+main()`
+  const env = { ...process.env, FORCE_COLOR: '0' }
+  expect(execFileSync(process.execPath, ['-e', program], { cwd: home, env, encoding: 'utf8' })).toBe('true [1,2] 1\n')
 })
 
 test('the library works while a test mocks the timers, and now() follows its date', () => {
   const program = `const { Database } = require('alopex'), { mock } = require('node:test')
-mock.timers.enable({ now: Date.UTC(2001, 0, 1) })
+mock.timers.enable({ now: Date.UTC(2041, 0, 1) })
 globalThis.queueMicrotask = () => {}
 async function main() {
   await using db = await Database.open('./mocked')
@@ -121,7 +136,7 @@ async function main() {
 }
 main().then((seen) => console.log(seen.join()))`
   const said = execFileSync(process.execPath, ['-e', program], { cwd: home, encoding: 'utf8', timeout: 60_000 })
-  expect(said).toBe('2001-01-01T00:00:00.000Z,20000,57014\n')
+  expect(said).toBe('2041-01-01T00:00:00.000Z,20000,57014\n')
 })
 
 test('each command answers', () => {

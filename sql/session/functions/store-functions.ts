@@ -11,8 +11,9 @@ import { rowOfSession } from './session-function.ts'
 
 const IDENTIFIER = systemKey('identifier')
 
-/** As PostgreSQL makes it: the second it was made in above, chance below. */
-const newIdentifier = (): bigint => (BigInt(Math.floor(Date.now() / 1000)) << 32n) | BigInt(randomInt(2 ** 32))
+/** As PostgreSQL makes it: the second it was made in above, chance below. From 2038 on it is negative. */
+const newIdentifier = (): bigint =>
+  BigInt.asIntN(64, (BigInt(Math.floor(Date.now() / 1000)) << 32n) | BigInt(randomInt(2 ** 32)))
 
 /** When a store is opened for writing. It stays with the store, and with all copies of it. */
 export function giveIdentifier(kv: Kv): void {
