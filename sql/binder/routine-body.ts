@@ -7,6 +7,7 @@ import { systemScope } from '../catalog/print/deparse.ts'
 import { operatorsIn } from '../catalog/print/hidden-operators.ts'
 import { bodyText, isPrintable, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
+import { nodesOf } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import type { BindContext } from './context.ts'
@@ -50,9 +51,12 @@ export function standardBody(node: Node): readonly Node[] {
 }
 
 /** A body that is printed from its trees is read with the path that it was printed for: nothing in the caller's may stand in. */
-export function lookupsIn({ statements }: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators'>> {
+export function lookupsIn({
+  statements,
+}: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators' | 'calledFunctions'>> {
   if (statements?.every(isPrintable) !== true) return {}
-  return { searchPath: SYSTEM_PATH, knownOperators: operatorsIn(statements) }
+  const calledFunctions = new Set(nodesOf(statements).flatMap((node) => ('function' in node ? node.function : [])))
+  return { searchPath: SYSTEM_PATH, knownOperators: operatorsIn(statements), calledFunctions }
 }
 
 /** For running a body that is kept as a text: its bare names mean what they meant, whatever the caller's path has or lacks. */
