@@ -85,7 +85,11 @@ test.each([
   ["'a' similar to 'a' escape repeat('ab', 65000000)", '22025'],
   ["translate('a', 'a', repeat('ab', 65000000))", '54000'],
   ["to_number(repeat('12', 65000000), '9')", '54000'],
-  ["translate('a', 'a', repeat('ab', 20000000))", '53200'],
 ])('a text is not cut into more characters than a list holds: %s', async (sql, code) => {
   await expect(large.query(`select ${sql}`)).rejects.toMatchObject({ code })
+})
+
+test('a long set of characters needs little memory', async () => {
+  const sql = "select btrim('xay', repeat('xy', 4000000)), translate('a', repeat('ab', 4000000), 'x')"
+  expect((await large.query(sql)).rows).toEqual([{ btrim: 'a', translate: 'x' }])
 })

@@ -5,7 +5,6 @@
 import { isUtf8 } from 'node:buffer'
 import { longUtf8 } from '../bytes.ts'
 import { sqlError } from '../error.ts'
-import { checkHeap } from '../heap.ts'
 import { STRETCH } from './long.ts'
 
 const SURROGATE = /[\ud800-\udbff]/
@@ -14,14 +13,11 @@ export const hasSurrogate = (s: string): boolean => SURROGATE.test(s)
 
 /** V8 ends the process at a list that is not much longer. */
 const LISTED_MAX = 2 ** 26
-/** A place in the list, and a string where it is no Latin letter. */
-const LISTED_BYTES = 32
 
-/** `[...s]` for a text that a user gives. Throws 54000, 53200. */
+/** `[...s]` for a text that a user gives. Throws 54000. */
 export function charactersOf(s: string): string[] {
   if (s.length > LISTED_MAX)
-    throw sqlError('54000', `a pattern, format or set of characters can have ${LISTED_MAX} characters at most`)
-  if (s.length > STRETCH) checkHeap(s.length * LISTED_BYTES)
+    throw sqlError('54000', `a text that is read a character at a time can have ${LISTED_MAX} characters at most`)
   return [...s]
 }
 

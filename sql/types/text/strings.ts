@@ -11,7 +11,7 @@ import { ArrayValue, type Value } from '../value.ts'
 import { initcap, lower, upper } from './case.ts'
 import { apart, charactersOf, charIndex, charLength, hasSurrogate, sliceChars, widthAt } from './chars.ts'
 import { findText, SHORT_PART_MAX } from './find.ts'
-import { mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
+import { forStretches, mapPieces, PIECE, Pieces, reversed, STRETCH, TEXT_MAX, tooLong, unitsText } from './long.ts'
 import { quoteIdent, quoteLiteral } from './quote.ts'
 import { foldName } from './string-types.ts'
 import { whole } from './whole.ts'
@@ -78,7 +78,11 @@ function replace(s: string, from: string, to: string): string {
 
 /** Cuts characters of a set from either end. */
 function trimSet(s: string, characters: string, left: boolean, right: boolean): string {
-  const all = new Set(charactersOf(characters))
+  const all = new Set(characters.length <= STRETCH ? characters : undefined)
+  if (characters.length > STRETCH)
+    forStretches(characters, (stretch) => {
+      for (const c of stretch) all.add(c)
+    })
   let from = 0
   let to = s.length
   if (left) while (from < to && all.has(s.slice(from, from + widthAt(s, from)))) from += widthAt(s, from)
@@ -90,9 +94,9 @@ function translate(s: string, from: string, to: string): string {
   const targets = charactersOf(to)
   const map = new Map<string, string>()
   let i = 0
-  for (const c of charactersOf(from)) {
+  for (const c of from) {
     if (!map.has(c)) map.set(c, targets[i] ?? '')
-    i++
+    if (++i % STRETCH === 0) lookUp()
   }
   if (s.length > PIECE && !hasSurrogate(s) && !hasSurrogate(to)) return translateUnits(s, map)
   return mapPieces(s, (piece) => {
