@@ -21,7 +21,7 @@ import type { Pause } from '../executor/operator.ts'
 import { Suspend, unlessSuspend, type Wait } from '../executor/suspend.ts'
 import { longNamesOf } from '../parser/long-names.ts'
 import type { TableSizes } from '../planner/level.ts'
-import { canceled, clearDeadline, isTimeout, setDeadline } from '../types/deadline.ts'
+import { canceled, clearDeadline, isTimeout, setDeadline, withInterludes } from '../types/deadline.ts'
 import { type Notice, SqlError, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
 import { quoteAs } from '../types/text/quote.ts'
@@ -168,6 +168,8 @@ export abstract class Backend implements ContextHost {
   #ownersVersion: number | undefined
   #idleTimer: NodeJS.Timeout | undefined
   #running = false
+  /** A long parameter is being read, and others are served meanwhile. */
+  #isReading = false
   #closed = false
   readonly #paths = new SearchPaths(this)
   readonly #reports: ChangeReports
@@ -455,7 +457,7 @@ export abstract class Backend implements ContextHost {
     return this.transaction.status
   }
   get state(): ActivityState {
-    const isActive = this.#running || this.awaitsSync || this.attempt?.isUnderWay === true
+    const isActive = this.#running || this.#isReading || this.awaitsSync || this.attempt?.isUnderWay === true
     return isActive ? 'active' : IDLE_STATES[this.transaction.status]
   }
 
@@ -759,10 +761,19 @@ export abstract class Backend implements ContextHost {
   // ── From outside ─────────────────────────────────────────────────────────────────────────────────────────────
 
   cancel(): void {
-    if (this.#running) this.#interrupts.interrupt(canceled())
+    if (this.#running || this.#isReading) this.#interrupts.interrupt(canceled())
     else {
       this.attempt?.cancel()
       this.passage?.cancel()
+    }
+  }
+  /** Long work before a statement runs: others are answered from its middle, and may cancel it. */
+  whileReading<T>(work: () => T): T {
+    this.#isReading = true
+    try {
+      return withInterludes(work)
+    } finally {
+      this.#isReading = false
     }
   }
   /** At the start of a statement that another thread may have tried first. */

@@ -9,7 +9,6 @@ import { bindProcedureCall } from '../binder/binder.ts'
 import { relationLock } from '../catalog/lock-names.ts'
 import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
-import { withInterludes } from '../types/deadline.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
@@ -302,7 +301,7 @@ export class ExtendedQuery implements NamedQueries {
 
   /** A document of some megabytes takes a second to read: others are answered meanwhile. */
   #longParameter(type: Oid, format: Format, bytes: Buffer, number: number): Value {
-    return withInterludes(() => this.#parameter(type, format, bytes, number))
+    return this.#session.whileReading(() => this.#parameter(type, format, bytes, number))
   }
 
   /** Types have one error for a wrong length. PostgreSQL has one for too few bytes, and one for too many. */

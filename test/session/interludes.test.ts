@@ -75,3 +75,16 @@ test.each(Object.entries(STATEMENTS))('%s', async (_, [sql, answer, values = []]
   expect(before).toBeGreaterThan(3)
   expect(await answered).toEqual([[answer]])
 })
+
+test('another session cancels the reading of a long parameter', async () => {
+  const { pid } = (await long.query('select pg_backend_pid() as pid')).rows[0]
+  await long.query('create table documents (j jsonb)')
+  let outcome: string | undefined
+  void long.query('insert into documents values ($1)', [`[${list(600_000, (i) => `{"a": ${i}}`)}]`]).then(
+    ({ command }) => (outcome = command),
+    ({ code }) => (outcome = code),
+  )
+  while (outcome === undefined) await short.query('select pg_cancel_backend($1)', [pid])
+  expect(outcome).toBe('57014')
+  expect((await long.query('table documents')).rows).toEqual([])
+})
