@@ -9,8 +9,8 @@ import { errorJson, HttpError } from './errors.ts'
 import { Front } from './front.ts'
 import { JSON_HEADERS } from './route.ts'
 
-/** How long the body of a refused request is waited for. */
-const DROPPED_MS = 10_000
+/** How long more of a refused request's body is waited for. */
+const DROPPED_MS = 2000
 
 /** Of each socket, the last two: the very last may belong to the request that cannot be read to its end. */
 const responses = new WeakMap<Duplex, readonly [last: ServerResponse, before: ServerResponse | undefined]>()
@@ -36,13 +36,14 @@ export function closeAfterUpgrade(response: ServerResponse): void {
  */
 export function refuseEarly(reply: FastifyReply, answer: string): void {
   const { raw: response } = reply.header('content-length', Buffer.byteLength(answer)).hijack()
-  response.writeHead(reply.statusCode, reply.getHeaders() as OutgoingHttpHeaders).write(answer)
+  response.writeHead(reply.statusCode, reply.getHeaders() as OutgoingHttpHeaders).flushHeaders()
+  response.write(answer)
   const end = (): void => {
     clearTimeout(timer)
-    response.end()
+    if (!response.writableEnded) response.end()
   }
   const timer = setTimeout(end, DROPPED_MS).unref()
-  finished(response.req.resume(), end)
+  finished(response.req.on('data', () => timer.refresh()).resume(), end)
 }
 
 export function refuseUnread(error: { readonly code?: string; readonly message: string }, socket: Duplex): void {
@@ -51,7 +52,8 @@ export function refuseUnread(error: { readonly code?: string; readonly message: 
   refused.add(socket)
   const last = responses.get(socket)?.[0]
   // The body of a request that has its refusal.
-  if (last?.req.complete === false && last.headersSent && last.socket !== null) return void socket.destroy()
+  if (last?.req.complete === false && last.headersSent && last.socket !== null)
+    return void socket.end(() => socket.destroy())
   const owed = responses.get(socket)?.find((response) => response?.req.complete === true)
   const refuse = (): void => answerAndEnd(socket, unread(error.code, error.message))
   if (owed === undefined || owed.writableFinished) refuse()

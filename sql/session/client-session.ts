@@ -33,8 +33,10 @@ export class ClientSession extends Backend implements Session {
   readonly #firstVersion = this.catalog.version
 
   renew(): boolean {
+    if (this.transaction.block !== 'idle') return false
+    // Also of one that is about to end: that may take a commit, and the next request would find them taken.
+    this.kv.unlockSessionAll(this.pid)
     const isUsed =
-      this.transaction.block !== 'idle' ||
       this.isInterrupted ||
       this.catalog.version !== this.#firstVersion ||
       !this.settings.isUntouched ||
@@ -45,7 +47,6 @@ export class ClientSession extends Backend implements Session {
       this.context.isSeeded ||
       this.server.backups.isUsedBy(this.pid)
     if (isUsed) return false
-    this.kv.unlockSessionAll(this.pid)
     this.sequences.discard()
     return true
   }

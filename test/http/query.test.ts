@@ -148,6 +148,14 @@ describe('POST /v1/query', () => {
     }
   })
 
+  test('a request that has made a temporary table leaves no advisory lock either', async () => {
+    const statements = [{ sql: 'create temp table scratch (a int)' }, { sql: 'select pg_advisory_lock(77)' }]
+    for (let round = 0; round < 20; round++) {
+      expect((await http(server, 'POST /v1/transaction', { statements })).status).toBe(200)
+      expect(await value('select pg_try_advisory_xact_lock(77)')).toBe(true)
+    }
+  })
+
   test('Accept is weighed, and a byte order mark skipped', async () => {
     const typeFor = async (accept: string) =>
       (await http(server, 'POST /v1/query', '\ufeff{"sql": "select 1"}', { ...JSON_BODY, accept })).headers[
