@@ -132,3 +132,11 @@ test("a check's function reads all partitions after a change of type", async () 
     ALTER TABLE p ADD CHECK (f(a::text))`)
   expect(await db.ask('ALTER TABLE p ALTER a TYPE text')).toBe('ALTER TABLE')
 })
+
+test.each([
+  'CREATE TABLE p (a int) PARTITION BY RANGE (a); ALTER TABLE p ADD CHECK (a <> 2) NO INHERIT',
+  'CREATE TABLE p (a int CHECK (a <> 2) NO INHERIT) PARTITION BY RANGE (a)',
+  'CREATE TABLE t (a int CHECK (a <> 2) NO INHERIT); CREATE TABLE p (LIKE t INCLUDING ALL) PARTITION BY RANGE (a)',
+])('a check that holds for no row gets a warning: %s', async (sql) => {
+  expect(await db.ask(sql)).toContain('holds for no row of partitioned table "p"')
+})

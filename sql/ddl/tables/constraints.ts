@@ -25,6 +25,7 @@ import {
   requireRight,
   roleOf,
   update,
+  warning,
 } from '../context.ts'
 import { findColumn, includeColumns, keyOfColumn, putIndex } from '../indexes/index-make.ts'
 import { chooseConstraintName, chooseRelationName, nameAddition } from '../names.ts'
@@ -73,7 +74,7 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   if (named && adding.fresh && constraintNamed(table, node.conname!)?.type === 'c')
     throw sqlError('42710', `check constraint "${node.conname}" already exists`)
   if (named) requireFree(table, node.conname!)
-  if (node.is_no_inherit === true) requireOwnRows(table)
+  if (node.is_no_inherit === true) warnOfNoRows(ddl, table)
   const name = named ? node.conname! : checkName(ddl, table, check)
   const row: ConstraintRow = {
     oid: ddl.editor.nextOid(),
@@ -91,10 +92,10 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   return row
 }
 
-/** A check that is NO INHERIT would hold for no row of a partitioned table. */
-export function requireOwnRows({ name, partitioning }: RelationRow): void {
+/** For a check that is NO INHERIT. PostgreSQL refuses; here the dump of a store that has one must restore. */
+export function warnOfNoRows(ddl: Ddl, { name, partitioning }: RelationRow): void {
   if (partitioning !== undefined)
-    throw sqlError('42P16', `cannot add NO INHERIT constraint to partitioned table "${name}"`)
+    warning(ddl, '42P16', `a NO INHERIT constraint holds for no row of partitioned table "${name}"`)
 }
 
 /** The table defines a check that it has inherited. */

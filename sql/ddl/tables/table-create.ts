@@ -37,7 +37,7 @@ import { copyStatistics } from '../statistics.ts'
 import { freeTypeName, putRowType } from '../types/types.ts'
 import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './columns.ts'
 import { append, constraintNamed } from './constraint-rows.ts'
-import { addConstraint, mergeCheck, requireOwnRows } from './constraints.ts'
+import { addConstraint, mergeCheck, warnOfNoRows } from './constraints.ts'
 import { conflictingDefaults, inheritChecks, inheritedDrafts, mergedDraft, openParents } from './inherit.ts'
 import { optionList } from './options.ts'
 import { partitioningOf } from './partition-bounds.ts'
@@ -397,7 +397,7 @@ function likeChecks(ddl: Ddl, table: RelationRow, { from, numbers, options }: Li
       `Constraint "${constraint.name}" contains a whole-row reference to table "${from.name}".`,
     )
     requireUsageIn(ddl, constraint.check)
-    if (constraint.noInherit === true) requireOwnRows(current(ddl, table.oid))
+    if (constraint.noInherit === true) warnOfNoRows(ddl, current(ddl, table.oid))
     const { inheritance: _, ...own } = constraint
     const row: ConstraintRow = {
       ...own,
