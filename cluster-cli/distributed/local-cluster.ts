@@ -165,6 +165,7 @@ export class LocalCluster {
       members.push(node)
     }
     const removed = await tellingIfLong(() => 'all nodes to serve', this.#untilServing())
+    this.#noteServed()
     for (const node of removed) await this.forget(node)
     return { started: stopped.filter((node) => !removed.includes(node)), removed }
   }
@@ -195,9 +196,13 @@ export class LocalCluster {
         throw new Error(`${name} did not start: ${/^alopex-server: (.*)/m.exec(said())?.[1] ?? `see ${log}`}`)
       await sleep(LOOK_MS)
     }
+    this.#noteServed()
+    child.unref()
+  }
+
+  #noteServed(): void {
     if (this.#isNew) writeList(this.folder, { nodes: this.nodes })
     this.#isNew = false
-    child.unref()
   }
 
   /** Every member answers, has caught up, and votes if it is to. Gives the nodes that are no members. */
