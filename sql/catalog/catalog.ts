@@ -38,7 +38,7 @@ export interface Catalog extends TypeLookup {
   relations(): Iterable<RelationRow>
   /** Some table has row-level security. */
   readonly hasRowSecurity: boolean
-  /** Foreign keys of other tables (and its own) that point at this table. By oid: in that order their actions run. */
+  /** Foreign keys of other tables (and its own) that point at this table. The oldest first: in that order their actions run. */
   referencing(table: Oid): readonly { readonly table: RelationRow; readonly constraint: ConstraintRow }[]
   /** Tables that inherit from this one directly, its partitions among them; of an index those attached to it. By oid. */
   children(parent: Oid): readonly RelationRow[]
@@ -470,6 +470,8 @@ export interface ConstraintRow {
     readonly match: 'simple' | 'full'
     /** Equality functions: referenced = referencing. */
     readonly operators: readonly Oid[]
+    /** PostgreSQL makes a key anew when one of its columns gets another type. It would have this oid then, and acts in that order. */
+    readonly madeAnewAs?: Oid
   }
   /** x: the operators that no two rows may all fulfil, one for each key of the index. */
   readonly exclusion?: readonly Oid[]

@@ -157,6 +157,7 @@ export function contextHost(
     ...told,
     catalog,
     isDefiner: false,
+    triggerDepth: 0,
     isRestricted: false,
     settings: { live: session.settings, get: needsSession },
     get kv() {

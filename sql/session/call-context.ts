@@ -51,6 +51,7 @@ export interface ContextHost {
   readonly tempNamespace: Oid
   userOid: Oid
   isDefiner: boolean
+  triggerDepth: number
   readonly isRestricted: boolean
   readonly settings: { readonly live: Settings; readonly changes?: number; get(name: string): string }
   readonly transactionStart: number
@@ -158,6 +159,15 @@ export class SessionContext implements SessionCallContext {
   callTrigger(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined> {
     return this.host.callTrigger(fn, event)
   }
+  asKeyAction<T>(owner: Oid, work: () => T): T {
+    this.host.triggerDepth++
+    try {
+      return this.asUser(owner, work)
+    } finally {
+      this.host.triggerDepth--
+    }
+  }
+  /** Does something as another role, as a SECURITY DEFINER function does. */
   asUser<T>(role: Oid, work: () => T): T {
     const { host } = this
     const { userOid, isDefiner } = host

@@ -37,8 +37,8 @@ export interface CallContext extends TypeContext {
    * Runs a trigger function. Yields what it waits for; gives the row it returns, undefined for NULL.
    */
   callTrigger?(fn: Oid, event: TriggerEvent): Generator<unknown, Row | undefined, undefined>
-  /** Does something as another role, as a SECURITY DEFINER function does. */
-  asUser?<T>(role: Oid, work: () => T): T
+  /** Does a part of a foreign key's action, which in PostgreSQL is a trigger that runs as the owner of the children. */
+  asKeyAction?<T>(owner: Oid, work: () => T): T
   /** What the trigger that is running reads by the names of REFERENCING. */
   transitions?: Transitions | undefined
   /** Set while something is evaluated that can be evaluated again (calls.ts). */

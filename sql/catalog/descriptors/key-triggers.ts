@@ -31,6 +31,9 @@ const ACTIONS: Readonly<Record<ForeignKeyAction, number>> = {
   'no-action': 1654,
 }
 
+/** Triggers fire by their names, so those of the key with the lesser number come first. */
+export const ageOf = ({ oid, foreignKey }: ConstraintRow): Oid => foreignKey!.madeAnewAs ?? oid
+
 export const keyTriggerState = (table: RelationRow, key: ConstraintRow, duty: KeyDuty): TriggerRow['enabled'] =>
   table.keyTriggerStates?.[oidOf(key.oid, duty)] ?? (table.foreignKeysOff === true ? 'D' : 'O')
 

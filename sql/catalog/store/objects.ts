@@ -2,6 +2,7 @@
  * The descriptors of one database (or of the cluster: roles and databases), by oid and by name. A published Objects never
  * changes; an editor works on a fork, which copies a kind's maps (layered-map.ts) on the first change of that kind.
  */
+
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type {
   CastRow,
@@ -24,6 +25,7 @@ import type {
   TypeRow,
 } from '../catalog.ts'
 import type { ServerRow, UserMappingRow, WrapperRow } from '../descriptors/foreign.ts'
+import { ageOf } from '../descriptors/key-triggers.ts'
 import type { SystemGrants } from '../privileges/system-grants.ts'
 import type { ConfigurationRow, DictionaryRow } from '../types/text-search.ts'
 import { LayeredMap, type MapState } from './layered-map.ts'
@@ -251,7 +253,7 @@ export class Objects {
       if (constraint.foreignKey === undefined) continue
       const target = constraint.foreignKey.table
       const others = this.referencing(target)
-      const at = others.findLastIndex((other) => other.constraint.oid < constraint.oid) + 1
+      const at = others.findLastIndex((other) => ageOf(other.constraint) <= ageOf(constraint)) + 1
       this.#references.set(target, others.toSpliced(at, 0, { table, constraint }))
     }
   }

@@ -5,6 +5,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import { bindTableExpression, canCoerce, coerceTo, typeName } from '../../binder/binder.ts'
 import type { IndexMethod } from '../../catalog/builtin/index-methods.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexKey, IndexRow, RelationRow } from '../../catalog/catalog.ts'
+import { ageOf } from '../../catalog/descriptors/key-triggers.ts'
 import { isWholeRow } from '../../catalog/descriptors/whole-rows.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { naturalCollation } from '../../catalog/types/collations.ts'
@@ -448,29 +449,34 @@ function retypeOthers(
   const ownColumns = ({ columns, foreignKey }: ConstraintRow): readonly number[] =>
     foreignKey!.table === table.oid ? [...columns, ...foreignKey!.columns] : columns
   const uses = (e: Expression): boolean => columnsRead(ddl.editor, table, e).some(isChanged)
+  const isRetyped = (key: ConstraintRow): boolean => key.foreignKey !== undefined && ownColumns(key).some(isChanged)
+  const referring = ddl.editor
+    .referencing(table.oid)
+    .filter(({ table: other, constraint }) => other.oid !== table.oid && constraint.foreignKey!.columns.some(isChanged))
+  const retyped = [...table.constraints.filter(isRetyped), ...referring.map(({ constraint }) => constraint)]
+  const ages = new Map(retyped.sort((a, b) => ageOf(a) - ageOf(b)).map(({ oid }) => [oid, ddl.editor.nextOid()]))
+  const madeAnew = (child: RelationRow, key: ConstraintRow, parent: RelationRow): ConstraintRow => ({
+    ...key,
+    foreignKey: {
+      ...key.foreignKey!,
+      operators: keyOperators(ddl, child, key, parent),
+      madeAnewAs: ages.get(key.oid)!,
+    },
+  })
   const constraints = table.constraints.map((constraint): ConstraintRow => {
     if (constraint.check !== undefined && uses(constraint.check))
       return { ...constraint, check: rebound(ddl, before, table, constraint.check, 'CHECK') }
-    if (constraint.foreignKey !== undefined && ownColumns(constraint).some(isChanged)) {
-      const other = constraint.foreignKey.table === table.oid ? table : current(ddl, constraint.foreignKey.table)
-      return {
-        ...constraint,
-        foreignKey: { ...constraint.foreignKey, operators: keyOperators(ddl, table, constraint, other) },
-      }
-    }
-    return constraint
+    if (!isRetyped(constraint)) return constraint
+    const parent = constraint.foreignKey!.table
+    return madeAnew(table, constraint, parent === table.oid ? table : current(ddl, parent))
   })
   const statisticsObjects = table.statisticsObjects?.map((object) => ({
     ...object,
     expressions: object.expressions.map((e) => (uses(e) ? rebound(ddl, before, table, e) : e)),
   }))
   const row = update(ddl, { ...table, constraints, ...(statisticsObjects && { statisticsObjects }) })
-  for (const { table: other, constraint } of ddl.editor.referencing(table.oid)) {
-    if (other.oid === table.oid || !constraint.foreignKey!.columns.some(isChanged)) continue
-    const changed = {
-      ...constraint,
-      foreignKey: { ...constraint.foreignKey!, operators: keyOperators(ddl, other, constraint, row) },
-    }
+  for (const { table: other, constraint } of referring) {
+    const changed = madeAnew(other, constraint, row)
     const now = current(ddl, other.oid)
     update(ddl, { ...now, constraints: now.constraints.map((each) => (each.oid === constraint.oid ? changed : each)) })
   }

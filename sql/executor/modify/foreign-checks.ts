@@ -312,14 +312,20 @@ const isDropped = ({ catalog }: Execution, { childTable, constraint }: ForeignKe
 // ---- parents look for their children
 
 /** 23503 when children still point at the old key. `replaceable`: unless another row has that key by now (NO ACTION). */
-export function* noAction(x: Execution, fk: ForeignKey, values: Row, replaceable: boolean): Waits<void> {
+export function* noAction(
+  x: Execution,
+  fk: ForeignKey,
+  values: Row,
+  replaceable: boolean,
+  known?: KnownChildren,
+): Waits<void> {
   const path = replaceable ? placeOfKey(x, fk, values)?.path : undefined
   if (path !== undefined) {
     const key = parentKey(x, path, values)
     if (key !== undefined && (path.clustered ? x.txn.getNewest(key) !== undefined : entryValue(x, key) !== undefined))
       return
   }
-  if (!(yield* hasChild(x, fk, values))) return
+  if (!(yield* hasChild(x, fk, values, known))) return
   throw sqlError(
     '23503',
     `update or delete on table "${fk.parentTable.name}" violates foreign key constraint "${fk.constraint.name}" on table "${fk.childTable.name}"`,
@@ -332,14 +338,14 @@ export function* noAction(x: Execution, fk: ForeignKey, values: Row, replaceable
 }
 
 /** Whether a row points at these parent values that nobody is about to take away. */
-function* hasChild(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
-  for (const part of fk.childParts) if (yield* hasChildIn(x, part, values)) return true
+function* hasChild(x: Execution, fk: ForeignKey, values: Row, known?: KnownChildren): Waits<boolean> {
+  for (const part of fk.childParts) if (yield* hasChildIn(x, part, values, known)) return true
   return false
 }
 
-function* hasChildIn(x: Execution, fk: ForeignKey, values: Row): Waits<boolean> {
+function* hasChildIn(x: Execution, fk: ForeignKey, values: Row, known?: KnownChildren): Waits<boolean> {
   for (;;) {
-    const [child] = yield* childrenOf(x, fk, values, 1)
+    const [child] = yield* childrenOf(x, fk, values, 1, known)
     if (child === undefined) return false
     // Whoever adds one where there is none reads the parent.
     x.txn.noteRead(child.key)
@@ -361,13 +367,27 @@ export interface Child {
   readonly version: Timestamp
 }
 
-/** Child rows of the newest state that point at these parent values, at most so many. */
-export function* childrenOf(x: Execution, fk: ForeignKey, values: Row, most: number): Waits<Child[]> {
+/** Spares a parent the scan of a table that has no index for it. */
+export interface KnownChildren {
+  /** All of them. undefined: they have to be looked for. */
+  of(fk: ForeignKey, parent: Row): Waits<Child[] | undefined>
+}
+
+/** Child rows of the newest state that point at these parent values; it may stop at so many. */
+export function* childrenOf(
+  x: Execution,
+  fk: ForeignKey,
+  values: Row,
+  most: number,
+  known?: KnownChildren,
+): Waits<Child[]> {
+  const path = fk.childPath
+  const all = path === undefined && known !== undefined ? yield* known.of(fk, values) : undefined
+  if (all !== undefined) return all
   const equals = fk.equals(x)
   const { child } = fk
   const keyOf = rowReader(child.layout, fk.constraint.columns)
   const read: ChildReader = (buffer, at) => (equals(values, keyOf(buffer, at)) ? child.read(buffer, at) : undefined)
-  const path = fk.childPath
   const spans: readonly Span[] =
     path === undefined
       ? [rowSpan(x.catalog.databaseOid, fk.childTable)]
@@ -400,7 +420,11 @@ const NO_EXPRESSION = { kind: 'const', value: null, type: OID.unknown, typmod: -
 type ChildReader = (...at: Parameters<RowReader>) => MutableRow | undefined
 
 /** Among a table's rows, or index entries' rows, at the newest committed state and with the transaction's own; undefined in between. */
-function* newestRows(x: Execution, span: Span, read: ChildReader): Generator<Child | undefined, void, undefined> {
+export function* newestRows(
+  x: Execution,
+  span: Span,
+  read: ChildReader,
+): Generator<Child | undefined, void, undefined> {
   const scanner = x.txn.scanNewest(span)
   try {
     for (let page = scanner.next(256); page !== undefined; page = scanner.next(256)) {

@@ -6,9 +6,10 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { invariant } from '../../../storage/keys/invariant.ts'
 import type { KeySpace } from '../../access/keys.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, ConstraintRow, ForeignKeyAction, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
-import { columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
+import { boundsTaken, columnsIn, indexLine, isReferencedPart } from '../../catalog/partitions/partitions.ts'
 import { carriedRow, type Origin, originOf } from '../../catalog/types/carried.ts'
 import { hasByteEquality, keyHasEquality, referencedCollations } from '../../catalog/types/collations.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
@@ -60,6 +61,7 @@ export class ForeignKey {
   readonly version: number
   readonly #parentPlaces = new Map<RelationRow, ParentPlace>()
   #childParts: readonly ForeignKey[] | undefined
+  #hasBeforeTriggers: boolean | undefined
   #childPath: IndexPath | null | undefined
 
   constructor(childTable: RelationRow, constraint: ConstraintRow, env: CompileEnv) {
@@ -92,10 +94,15 @@ export class ForeignKey {
     return earlier === this ? values : carriedRow(earlier.#origin, this.env.catalog, values, undefined)
   }
 
-  /** The foreign key as the tables have it that hold the children: itself, or each partition's own. */
+  /** The foreign key as the tables have it that hold the children: itself, or each partition's own, in the order of their bounds. */
   get childParts(): readonly ForeignKey[] {
     this.#childParts ??= this.childTable.partitioning === undefined ? [this] : this.#partsIn(this.childTable)
     return this.#childParts
+  }
+  get hasBeforeTriggers(): boolean {
+    return (this.#hasBeforeTriggers ??= [this, ...this.childParts].some(({ childTable }) =>
+      childTable.triggers?.some(({ timing }) => timing === 'before'),
+    ))
   }
   #partsIn(table: RelationRow): ForeignKey[] {
     const { catalog } = this.env
@@ -103,7 +110,7 @@ export class ForeignKey {
     // One of the parts for partitions that are referred to: children know only the whole.
     while (isReferencedPart(table, whole)) whole = table.constraints.find((each) => each.oid === whole.parent)!
     const below = (at: RelationRow, { oid }: ConstraintRow): ForeignKey[] =>
-      catalog.children(at.oid).flatMap((child) => {
+      boundsTaken(catalog, at).all.flatMap((child) => {
         const own = child.constraints.find((each) => each.parent === oid)
         if (own === undefined) return []
         return child.partitioning === undefined ? [foreignKeyOf(child, own, this.env)] : below(child, own)
@@ -197,9 +204,20 @@ export class ForeignKey {
     }, 1)
   }
 
+  #isLoose(catalog: Catalog): boolean {
+    return this.#collations.some((collation) => !hasByteEquality(catalog, collation || undefined))
+  }
+
+  /** Whether a hash table of parents' values finds their children's. */
+  get isHashable(): boolean {
+    const { catalog } = this.env
+    const isPlain = (type: Oid): boolean => type < FIRST_USER_OID && catalog.type(type).hashKey !== undefined
+    return this.sameTypes && !this.#isLoose(catalog) && this.childTypes.every(isPlain)
+  }
+
   /** Whether each child value equals its parent value. */
   equals(x: Execution): (parent: Row, child: Row) => boolean {
-    const isLoose = this.#collations.some((collation) => !hasByteEquality(x.catalog, collation || undefined))
+    const isLoose = this.#isLoose(x.catalog)
     if (this.sameTypes && !isLoose) {
       const keys = this.childTypes.map((type) => x.catalog.type(type).hashKey)
       return (parent, child) => {

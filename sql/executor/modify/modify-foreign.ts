@@ -23,6 +23,7 @@ import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, type MutableRow, SLICE_OVER } from '../operator.ts'
+import { ChildrenAhead, type Gone, PARENTS_MIN } from './children-ahead.ts'
 import {
   type Child,
   childCheck,
@@ -51,6 +52,8 @@ type Event =
   | { readonly kind: 'parent'; readonly fk: ForeignKey; readonly old: Row; readonly now: Row | undefined }
   /** A deferrable constraint's, of an index. */
   | { readonly kind: 'late'; readonly check: LateCheck }
+
+const NO_EVENTS: readonly Event[] = []
 
 type LateCheck = (x: Execution) => Waits<void>
 
@@ -294,35 +297,49 @@ export class ForeignQueue implements Part {
 
   /** All that the statement's changes ask for, triggers too: those for the end of what it did to its table are told last. */
   *finish(target: TableRun, ...operations: readonly TriggerOperation[]): Waits<void> {
+    const { triggers } = target
+    const ends = triggers === undefined ? NO_EVENTS : operations.flatMap((operation) => triggers.end(operation) ?? [])
+    const close = ends.length === 0 ? undefined : () => void this.#events.push(...ends)
     const endings = endingsOf(this.#x)
-    if (endings !== undefined) return endings.end(this, () => this.#close(target, operations))
-    this.#close(target, operations)
+    if (endings !== undefined) return endings.end(this, close)
+    close?.()
     for (let ending = this.takeEnding(); ending !== undefined;) ending = yield* ending()
   }
 
-  #close({ triggers }: TableRun, operations: readonly TriggerOperation[]): void {
-    for (const operation of operations) this.#tell(triggers?.end(operation))
-  }
-
-  takeEnding(): Ending | undefined {
+  takeEnding(isEarly = false): Ending | undefined {
     const events = this.#events
     if (events.length === 0) return undefined
     this.#events = []
     this.#kept = 0
-    return () => this.#round(events)
+    return () => this.#round(events, isEarly)
   }
 
   /** Works them off, and gives the new ones that this has left. */
-  *#round(events: readonly Event[]): Waits<Ending | undefined> {
+  *#round(events: readonly Event[], isEarly: boolean): Waits<Ending | undefined> {
+    const x = this.#x
+    let ahead = events.length < PARENTS_MIN ? undefined : new ChildrenAhead(x, () => events.filter(isDeletion))
     for (const event of events) {
-      yield* this.#work(event)
-      if (this.#x.sliceOver()) yield SLICE_OVER
+      const { written } = x.txn
+      if (isEarly && event.kind === 'child') yield* this.#tryChild(event)
+      else yield* this.#work(event, ahead)
+      if (ahead !== undefined && x.txn.written !== written && !addsNoChild(event)) ahead = undefined
+      if (x.sliceOver()) yield SLICE_OVER
     }
     this.#verified = undefined
     return this.takeEnding()
   }
 
-  *#work(event: Event): Waits<void> {
+  /** Another part's statement trigger may yet make the parent: with another plan it would have come first. */
+  *#tryChild(event: Event): Waits<void> {
+    try {
+      yield* this.#work(event)
+    } catch (error) {
+      if (!(error instanceof SqlError && error.code === '23503')) throw error
+      this.#events.push(event)
+    }
+  }
+
+  *#work(event: Event, ahead?: ChildrenAhead): Waits<void> {
     const x = this.#x
     switch (event.kind) {
       case 'child': {
@@ -351,7 +368,8 @@ export class ForeignQueue implements Part {
         this.#verified = undefined
         if (fk === undefined) return
         if (fk.version !== this.#env.catalog.version) this.#env = { ...this.#env, catalog: fk.env.catalog }
-        const acting = this.#act(fk, fk.relabelled(event.fk, old), now && fk.relabelled(event.fk, now))
+        const known = fk === event.fk && addsNoChild(event) ? ahead : undefined
+        const acting = this.#act(fk, fk.relabelled(event.fk, old), now && fk.relabelled(event.fk, now), known)
         yield* isChange ? asOwnerOf(x, fk.childTable, acting) : acting
         return
       }
@@ -362,11 +380,11 @@ export class ForeignQueue implements Part {
     }
   }
 
-  *#act(fk: ForeignKey, old: Row, now: Row | undefined): Waits<void> {
+  *#act(fk: ForeignKey, old: Row, now: Row | undefined, known: ChildrenAhead | undefined): Waits<void> {
     const x = this.#x
     const action = now === undefined ? fk.onDelete : fk.onUpdate
     if (action === 'no-action' || action === 'restrict') {
-      yield* noAction(x, fk, old, action === 'no-action')
+      yield* noAction(x, fk, old, action === 'no-action', known)
       return
     }
     const operation = action === 'cascade' && now === undefined ? 'delete' : 'update'
@@ -383,7 +401,7 @@ export class ForeignQueue implements Part {
     for (const part of parts) {
       const run = this.table(part.childTable)
       const { written } = x.txn
-      for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY)) {
+      for (const child of yield* childrenOf(x, part, old, Number.POSITIVE_INFINITY, known)) {
         refuseReplaced(x, fk, operation)
         yield* this.#change(whole, run, part, old, child, written, (from) =>
           operation === 'delete' ? undefined : part.changed(x, action, from, now, fk),
@@ -456,12 +474,26 @@ export class ForeignQueue implements Part {
   }
 }
 
+const isDeletion = (event: Event): event is Event & Gone & { kind: 'parent' } =>
+  event.kind === 'parent' && event.now === undefined
+
+/** Whether no row can come to point at a parent, or into another table, by what is done for the event. */
+function addsNoChild(event: Event): boolean {
+  if (!isDeletion(event)) return false
+  const { fk } = event
+  if (fk.onDelete === 'no-action' || fk.onDelete === 'restrict') return true
+  if (fk.onDelete === 'set-default') return false
+  if (fk.onDelete === 'set-null' && (fk.childTable.partitioning !== undefined || fk.child.generated.length > 0))
+    return false
+  return !fk.hasBeforeTriggers
+}
+
 /** An action is the doing of the child's owner: so are the BEFORE triggers, defaults and checks that it sets off. */
 function* asOwnerOf(x: Execution, { owner }: RelationRow, steps: Waits<void>): Waits<void> {
   const next = () => steps.next()
   try {
     for (;;) {
-      const step = x.context.asUser === undefined ? next() : x.context.asUser(owner, next)
+      const step = x.context.asKeyAction === undefined ? next() : x.context.asKeyAction(owner, next)
       if (step.done === true) return
       yield step.value
     }

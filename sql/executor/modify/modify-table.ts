@@ -24,6 +24,7 @@ import { isVectorIndex, vectorIndexSpec } from '../../access/vector-spec.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, ColumnRow, ConstraintRow, IndexRow, RelationRow } from '../../catalog/catalog.ts'
 import { Derived } from '../../catalog/derived.ts'
+import { ageOf } from '../../catalog/descriptors/key-triggers.ts'
 import { checkOver } from '../../catalog/descriptors/whole-rows.ts'
 import { partitionConstraint } from '../../catalog/partitions/partition-constraint.ts'
 import { isReferencedPart } from '../../catalog/partitions/partitions.ts'
@@ -181,7 +182,9 @@ function makeWriter(table: RelationRow, env: CompileEnv): TableWriter {
     ofUsersTypes: live.flatMap(({ number, type }) => (catalog.baseType(type) >= FIRST_USER_OID ? [number] : [])),
     foreignKeys: table.foreignKeysOff
       ? []
-      : table.constraints.filter((constraint) => constraint.type === 'f' && !isReferencedPart(table, constraint)),
+      : table.constraints
+          .filter((constraint) => constraint.type === 'f' && !isReferencedPart(table, constraint))
+          .sort((a, b) => ageOf(a) - ageOf(b)),
     referencing: table.foreignKeysOff
       ? []
       : catalog

@@ -15,8 +15,8 @@ export type Ending = () => Generator<Pause, Ending | undefined, undefined>
 
 /** A part of the statement that writes. */
 export interface Part {
-  /** What has happened in it since it was last asked; undefined: nothing. */
-  takeEnding(): Ending | undefined
+  /** What has happened in it since it was last asked; undefined: nothing. `isEarly`: another part's statement triggers come behind it. */
+  takeEnding(isEarly?: boolean): Ending | undefined
 }
 
 const ENDINGS = Symbol('what waits for the end of the statement')
@@ -31,11 +31,11 @@ export class Endings {
     this.#running.push(part)
   }
 
-  /** `close` notes that its statement is done. */
-  end(part: Part, close: () => void): void {
+  /** `close` notes that its statement is done, where triggers are to hear of that. */
+  end(part: Part, close: (() => void) | undefined): void {
+    for (const each of this.#running.toReversed()) this.#add(each.takeEnding(each !== part && close !== undefined))
     this.#running = this.#running.filter((each) => each !== part)
-    for (const each of [part, ...this.#running.toReversed()]) this.#add(each.takeEnding())
-    close()
+    close?.()
     this.#add(part.takeEnding())
   }
 
