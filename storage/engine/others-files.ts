@@ -14,8 +14,9 @@ const DIGITS_MIN = 6
 const AHEAD_MAX = 100_000
 /** So much is read of each end of a file. */
 const END_BYTES = 256
-/** Of a write-ahead log's first record. The last of them is a control character. */
+/** Of a write-ahead log's first record. The last of them is its type: whole, or the first part. */
 const HEADER_BYTES = 7
+const FIRST_TYPES = [1, 2]
 const TEXT = /^[\t-\r\x1b -~\x80-\xff]+$/
 
 /** Gives others' logs names that RocksDB passes over. Whoever has one open writes on. */
@@ -43,18 +44,19 @@ function setAside(path: string): void {
   renameSync(path, aside)
 }
 
-/** Whether it holds text, perhaps behind the zeros that logrotate's copytruncate leaves, or is about to. */
+/** Whether it holds text, perhaps behind the zeros that logrotate's copytruncate leaves, or is about to. Far ahead, whatever is no record. */
 function isOthers(path: string, isFarAhead: boolean): boolean {
   const file = openSync(path, 'r')
   try {
     const { size, ino, dev } = fstatSync(file)
     if (size < HEADER_BYTES)
       return isFarAhead || [1, 2].map((own) => fstatSync(own)).some((own) => own.ino === ino && own.dev === dev)
-    const textAt = (position: number): string => {
+    const ends = [0, Math.max(0, size - END_BYTES)].map((position) => {
       const bytes = Buffer.alloc(END_BYTES)
-      return bytes.latin1Slice(0, readSync(file, bytes, 0, END_BYTES, position)).replace(/^\0+/, '')
-    }
-    const [first, last] = [textAt(0), textAt(Math.max(0, size - END_BYTES))]
+      return bytes.subarray(0, readSync(file, bytes, 0, END_BYTES, position))
+    })
+    if (isFarAhead) return !FIRST_TYPES.includes(ends[0]![HEADER_BYTES - 1]!)
+    const [first = '', last = ''] = ends.map((bytes) => bytes.toString('latin1').replace(/^\0+/, ''))
     return (first === '' || TEXT.test(first)) && TEXT.test(last) && (first !== '' || last.endsWith('\n'))
   } finally {
     closeSync(file)

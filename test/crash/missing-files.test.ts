@@ -80,7 +80,14 @@ test("others' logs in the folder are neither deleted nor taken for the store's",
   const text = 'a line of a log\n'
   // As logrotate's copytruncate leaves one.
   const cut = `${'\0'.repeat(999)}${text}`
-  const logs = { '20270108.log': cut, '202701.log': '', '010827.log': text, '1.log': text, 'server.log': cut }
+  const logs = {
+    '20270108.log': cut,
+    '20270109.log': `10%\b\b\b20%\x07${text}`,
+    '202701.log': '',
+    '010827.log': text,
+    '1.log': text,
+    'server.log': cut,
+  }
   await ask(server, 'create table t as select 1')
   for (const aside of ['aside', 'aside-2']) {
     await server.kill()
