@@ -824,7 +824,7 @@ export abstract class Backend implements ContextHost {
     this.counters.sessionMs += (clockMicros() - this.startedAt) / 1000
     if (this.#interrupts.terminated !== undefined) this.counters.killed++
     for (const hook of this.onEnd) hook()
-    // Whoever waits for an advisory lock of the session finds its temporary objects gone.
+    // Whoever waits for an advisory lock of the session finds its temporary objects gone, unless a door has freed it before (`renew`).
     const finish = (): void => {
       this.kv.unlockSessionAll(this.pid)
       this.server.ended(this)

@@ -43,7 +43,7 @@ function addParts(ddl: Ddl, tableOid: Oid, top: ConstraintRow, first: readonly R
 }
 
 function partFor(ddl: Ddl, whole: ConstraintRow, partition: RelationRow, name: string): ConstraintRow {
-  const key = whole.foreignKey!
+  const { madeAnewAs: _, ...key } = whole.foreignKey!
   const columns = columnsIn(current(ddl, key.table), partition)
   const index = partition.indexes.find((each) => ddl.editor.relation(each)!.parents?.[0] === whole.index)
   return {

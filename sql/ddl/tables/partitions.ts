@@ -190,7 +190,7 @@ export async function copyForeignKey(
 ): Promise<void> {
   const table = current(ddl, tableOid)
   const columns = columnsIn(parent, table)
-  const key = constraint.foreignKey!
+  const { madeAnewAs: _, ...key } = constraint.foreignKey!
   const foreignKey = { ...key, onDeleteColumns: key.onDeleteColumns.map((number) => columns[number]!) }
   const same = table.constraints.find((each) => isSameKey(each, constraint, columns))
   if (same !== undefined) {

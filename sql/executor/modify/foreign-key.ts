@@ -22,6 +22,7 @@ import type { CompileEnv } from '../env.ts'
 import { compileValue } from '../expression/compile.ts'
 import { bindNullSafe, type Callable, callSite } from '../expression/functions.ts'
 import type { Execution, MutableRow } from '../operator.ts'
+import { mayStop } from '../plan-walk.ts'
 import { type TableWriter, tableWriter } from './modify-table.ts'
 
 /** A table that holds parents, where their key's columns are in its rows, and its unique index over them. */
@@ -61,7 +62,7 @@ export class ForeignKey {
   readonly version: number
   readonly #parentPlaces = new Map<RelationRow, ParentPlace>()
   #childParts: readonly ForeignKey[] | undefined
-  #hasBeforeTriggers: boolean | undefined
+  #actsWithFunctions: boolean | undefined
   #childPath: IndexPath | null | undefined
 
   constructor(childTable: RelationRow, constraint: ConstraintRow, env: CompileEnv) {
@@ -99,10 +100,15 @@ export class ForeignKey {
     this.#childParts ??= this.childTable.partitioning === undefined ? [this] : this.#partsIn(this.childTable)
     return this.#childParts
   }
-  get hasBeforeTriggers(): boolean {
-    return (this.#hasBeforeTriggers ??= [this, ...this.childParts].some(({ childTable }) =>
-      childTable.triggers?.some(({ timing }) => timing === 'before'),
-    ))
+  /** Whether a user's function may run in the midst of an action: a BEFORE trigger, or one in a condition or a check. */
+  get actsWithFunctions(): boolean {
+    const calls = (e: Expression | undefined): boolean => e !== undefined && mayStop(e, this.env.catalog)
+    this.#actsWithFunctions ??= [this, ...this.childParts].some(
+      ({ childTable: { triggers = [], constraints } }) =>
+        triggers.some(({ timing, when }) => timing === 'before' || calls(when)) ||
+        (this.onDelete !== 'cascade' && constraints.some(({ check }) => calls(check))),
+    )
+    return this.#actsWithFunctions
   }
   #partsIn(table: RelationRow): ForeignKey[] {
     const { catalog } = this.env

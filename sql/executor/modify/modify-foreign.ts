@@ -485,7 +485,7 @@ function addsNoChild(event: Event): boolean {
   if (fk.onDelete === 'set-default') return false
   if (fk.onDelete === 'set-null' && (fk.childTable.partitioning !== undefined || fk.child.generated.length > 0))
     return false
-  return !fk.hasBeforeTriggers
+  return !fk.actsWithFunctions
 }
 
 /** An action is the doing of the child's owner: so are the BEFORE triggers, defaults and checks that it sets off. */

@@ -29,3 +29,12 @@ insert into shelves select generate_series(1, 20);
 insert into books select g % 20 + 1 from generate_series(1, 220000) g;
 delete from shelves where id < 20;
 select min(shelf), count(*) from books;
+-- So does the condition of a trigger, in the midst of the action.
+create table hosts(id int primary key);
+create table guests(host int references hosts on delete cascade deferrable initially deferred);
+insert into hosts select generate_series(1, 4);
+insert into guests select id from hosts;
+create function invite(host int) returns bool language plpgsql as $$ begin if host = 1 then insert into guests values (4); end if; return false; end $$;
+create trigger w after delete on guests for each row when (invite(old.host)) execute function adopt();
+delete from hosts;
+select count(*) from guests;

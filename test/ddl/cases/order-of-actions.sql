@@ -127,3 +127,13 @@ delete from owners where id = 1;
 select heard(), pg_trigger_depth();
 delete from owned;
 select heard();
+-- A later partition has the keys in the order that they have by then.
+create table kept(id int primary key) partition by range (id);
+create table one(k int references kept);
+create table two(k int references kept);
+alter table one alter k type bigint;
+create table kept_all partition of kept default;
+insert into kept values (1);
+insert into one values (1);
+insert into two values (1);
+delete from kept;
