@@ -68,7 +68,10 @@ const REFUSED_MAX = 500
 Object.setPrototypeOf(DraftTxn.prototype, NOTHING_ELSE)
 /** Which constraints wait for the end of the transaction, only the session knows. */
 const NOTHING_DEFERRED = Object.setPrototypeOf(
-  { waits: ({ deferrable }) => deferrable && needsSession() } satisfies Pick<DeferredChecks, 'waits'>,
+  { waits: ({ deferrable }) => deferrable && needsSession(), mark: () => 0 } satisfies Pick<
+    DeferredChecks,
+    'waits' | 'mark'
+  >,
   NOTHING_ELSE,
 ) as DeferredChecks
 
