@@ -14,9 +14,9 @@ const DIGITS_MIN = 6
 const AHEAD_MAX = 100_000
 /** So much is read of each end of a file. */
 const END_BYTES = 256
-/** Of a write-ahead log's first record. The last of them is its type: whole, or the first part. */
+/** Of a write-ahead log's first record. The last of them is its type: 0 in a gap, 1 for a whole record, 2 for a first part. */
 const HEADER_BYTES = 7
-const FIRST_TYPES = [1, 2]
+const FIRST_TYPE_MAX = 2
 const TEXT = /^[\t-\r\x1b -~\x80-\xff]+$/
 
 /** Gives others' logs names that RocksDB passes over. Whoever has one open writes on. */
@@ -55,9 +55,10 @@ function isOthers(path: string, isFarAhead: boolean): boolean {
       const bytes = Buffer.alloc(END_BYTES)
       return bytes.subarray(0, readSync(file, bytes, 0, END_BYTES, position))
     })
-    if (isFarAhead) return !FIRST_TYPES.includes(ends[0]![HEADER_BYTES - 1]!)
+    const type = ends[0]![HEADER_BYTES - 1]!
+    if (isFarAhead && type > FIRST_TYPE_MAX) return true
     const [first = '', last = ''] = ends.map((bytes) => bytes.toString('latin1').replace(/^\0+/, ''))
-    return (first === '' || TEXT.test(first)) && TEXT.test(last) && (first !== '' || last.endsWith('\n'))
+    return (first === '' || TEXT.test(first)) && TEXT.test(last) && (type !== 0 || last.endsWith('\n'))
   } finally {
     closeSync(file)
   }

@@ -7,7 +7,14 @@ test('each node is asked before any is asked again', async () => {
   const asked: number[] = []
   const members = { voters: new Set([1, 2, 3]), outgoing: new Set(), learners: new Set() }
   const group = { members, leader: 1, transfer: (node: number) => asked.push(node) }
-  const roster = { self: 1, agreement: FIRST_AGREEMENT, holders: members, group, hasCaughtUp: () => true }
+  const roster = {
+    self: 1,
+    agreement: FIRST_AGREEMENT,
+    holders: members,
+    group,
+    hasCaughtUp: () => true,
+    nameOf: String,
+  }
   const kv = () => ({ handOver: (transfer: (drained: Promise<void>) => unknown) => transfer(Promise.resolve()) })
   const options = { kv, roster, isReplica: () => false, clusterTimeoutMs: () => 0 }
   const membership = new Membership(options as unknown as MembershipOptions)
