@@ -153,12 +153,12 @@ export class Node implements Cluster {
       },
     })
     this.#mesh = mesh
-    const { log, syncTimeoutMs, clusterTimeoutMs } = options
+    const { log, timing, syncTimeoutMs, clusterTimeoutMs } = options
     const roster = new Roster(nodeId(identity.id), mesh)
     this.#roster = roster
     this.#promotions = new Promotions({ roster, mesh, log })
     const reaches = (node: NodeId): boolean => mesh.reaches(node)
-    this.#lines = new Lines({ roster, secret: this.#secret, log, reaches, syncTimeoutMs, clusterTimeoutMs })
+    this.#lines = new Lines({ roster, secret: this.#secret, log, timing, reaches, syncTimeoutMs, clusterTimeoutMs })
     this.#sessions = new Sessions({ roster, mesh, database: () => this.#serving.database, syncTimeoutMs })
     this.#copies = new Copies(roster, mesh)
     this.#readers = new ReplicaReaders({ roster, syncTimeoutMs, replicaReadMs: options.replicaReadMs })

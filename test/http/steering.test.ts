@@ -64,7 +64,7 @@ test('a cluster is made by SQL and by commands, and switches as it was configure
   await Promise.all([a.kill(), nameless.kill()])
   await Promise.all([a.start(), nameless.start()])
   expect(await status(nameless)).toMatchObject({ agent_id: id, consistency: 'cp', quorum: 'majority' })
-  expect(await command(a, 'remove', 'nobody')).toContain('there is no node named "nobody"')
+  await expect.poll(() => command(a, 'remove', 'nobody')).toContain('there is no node named "nobody"')
   await expect.poll(() => sql(a, 'alter cluster set consistency = cp').catch(() => [])).toHaveLength(1)
   await expect.poll(() => status(a)).toMatchObject({ consistency: 'cp', quorum: 'all' })
 })

@@ -194,7 +194,10 @@ export class Roster {
     return this.isOnlyVoter && this.group.role !== 'leader'
   }
   get canElect(): boolean {
-    return !this.isAlone && countVotes(this.group.members, (node) => this.isThere(node)) === 'won'
+    return this.wouldElect((node) => this.isThere(node))
+  }
+  wouldElect(votes: (node: NodeId) => boolean): boolean {
+    return !this.isAlone && countVotes(this.group.members, votes) === 'won'
   }
 
   /** By another way than its messages: it is at work, and what it leads needs no other leader. */

@@ -1,5 +1,6 @@
 /** Sessions on other nodes, for clients of this one: what only the primary can do, and queries that a replica answers. */
 import { setTimeout as sleep } from 'node:timers/promises'
+import { SERVER_TIMING, type Timing } from '../../../replication/raft/timing.ts'
 import { BUNDLES_VERSION, PLACES_VERSION, SESSIONS_VERSION } from '../../../replication/transport/version.ts'
 import type { Caller, Line } from '../../../sql/session/nodes/cluster.ts'
 import { sqlError } from '../../../sql/types/error.ts'
@@ -23,6 +24,7 @@ export interface LinesOptions {
   readonly roster: Roster
   readonly secret: Buffer
   readonly log: Log
+  readonly timing: Timing | undefined
   /** Its main thread gives signs of life on another connection. */
   reaches(node: NodeId): boolean
   syncTimeoutMs(): number
@@ -68,7 +70,7 @@ export class Lines {
         throw sqlError('57P03', 'the primary no longer accepts this session', { detail: why, hint: 'Connect again.' })
       if (roster.isCastOut) throw castOut('57P03')
       const waited = performance.now() - began
-      if (waited >= SILENCE_MS && !roster.canElect)
+      if (this.#lacksVotes(waited))
         throw sqlError('57P03', 'the primary cannot be reached, and too few nodes are there to elect another one', {
           detail: `Not heard of: ${[...roster.contacts().keys()].flatMap((node) => (roster.isThere(node) ? [] : [roster.nameOf(node)])).join(', ')}.`,
           hint: roster.agreement.isDistributed
@@ -88,6 +90,14 @@ export class Lines {
         })
       await sleep(100)
     }
+  }
+
+  /** Nodes without a primary have nothing to say to each other until one of them stands for election. */
+  #lacksVotes(waitedMs: number): boolean {
+    const { roster, reaches, timing = SERVER_TIMING } = this.#options
+    if (waitedMs < SILENCE_MS || roster.canElect) return false
+    const isConnected = (node: NodeId): boolean => roster.isThere(node) || reaches(node)
+    return !roster.wouldElect(isConnected) || waitedMs >= timing.electionMaxMs + SILENCE_MS
   }
 
   /** All sessions there share one connection. */
