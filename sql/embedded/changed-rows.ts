@@ -71,7 +71,8 @@ export async function changedRowReader(
     if (space === SPACE.catalog) {
       const storage = KIND_OF.get(oid(second)) === 'relation' ? newStorage(value, before(key, at)) : undefined
       if (storage !== undefined) tableOf(database, storage)?.noteRefilled(at)
-      return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third))
+      const descriptor = value.length > 0 ? value : before(key, at)
+      return definitionOf(catalogs.catalog(oid(database)), at, oid(second), oid(third), descriptor)
     }
     if (space === SPACE.prepared) return preparedOf(catalogs, { key, at, value }, before)
     if (space !== SPACE.table) return undefined
@@ -89,10 +90,26 @@ function newStorage(descriptor: Buffer, earlier: ReturnType<RowBefore>): number 
   return earlier === 'unknown' || storageOf(earlier) !== storage ? storage : undefined
 }
 
-function definitionOf(catalog: CatalogView, at: Timestamp, classOid: Oid, object: Oid): ChangedRow {
-  const kind = KIND_OF.get(classOid) ?? 'object'
+function definitionOf(
+  catalog: CatalogView,
+  at: Timestamp,
+  classOid: Oid,
+  object: Oid,
+  descriptor: ReturnType<RowBefore>,
+): ChangedRow {
+  const kind = KIND_OF.get(classOid)
   const row = kind === 'relation' ? catalog.relation(object) : undefined
-  return onlyNamed(catalog, at, row === undefined ? `${kind} ${object}` : nameOf(catalog, row))
+  if (row !== undefined) return onlyNamed(catalog, at, nameOf(catalog, row))
+  const isKnown = kind !== undefined && Buffer.isBuffer(descriptor)
+  const { name, namespace }: { name?: string; namespace?: Oid } = isKnown
+    ? (decodeDescriptor(descriptor) as object)
+    : {}
+  const schema = namespace && catalog.namespace(namespace)?.name
+  return onlyNamed(
+    catalog,
+    at,
+    `${kind ?? 'object'} ${name === undefined ? object : quoteQualified(schema || undefined, name)}`,
+  )
 }
 
 /** One whose end was lost holds its locks again: the rows of its commit would wait for them for ever. */

@@ -22,5 +22,7 @@ test('a name with line ends stays in its comment', async () => {
   expect(read({ key, at: timestamp(1), value: Buffer.from('{}') })?.sql).toBe(
     '-- public."two lines; --" was created, altered, emptied or dropped',
   )
+  const role = Buffer.from('{"name":"Clerk"}')
+  expect(read({ key: catalogKey(0, 1260, 17_000), at: timestamp(1), value: role })?.relation).toBe('role "Clerk"')
   await kv.close()
 })

@@ -85,13 +85,17 @@ async function alterTypesIn(
   commands: readonly AlterTableCmd[],
   since: number,
 ): Promise<number[]> {
-  const changes: Retyping[] = []
+  const byNumber = new Map<number, Retyping>()
   for (const command of commands) {
     const change = retyping(ddl, table, command)
-    if (changes.some(({ number }) => number === change.number))
+    const earlier = byNumber.get(change.number)?.target
+    const { type, typmod } = table.columns[change.number - 1]!
+    // The last one counts, where those before it have left the type as it was.
+    if (earlier !== undefined && (earlier.type !== type || earlier.typmod !== typmod))
       throw sqlError('0A000', `cannot alter type of column "${command.name}" twice`)
-    changes.push(change)
+    byNumber.set(change.number, change)
   }
+  const changes = [...byNumber.values()]
   for (const { table: other, constraint } of ddl.editor.referencing(table.oid))
     if (changes.some(({ number }) => constraint.foreignKey!.columns.includes(number)))
       await lockRelation(ddl, other.oid, 'access-exclusive')
