@@ -1,4 +1,5 @@
 /** Which queries show one table's rows as they are, so that a change of their view can be made to that table. */
+import type { Catalog } from '../catalog/catalog.ts'
 import type { Query, Relation } from './query.ts'
 
 /** Why a view's rows cannot be changed, in PostgreSQL's words; undefined: they can. */
@@ -18,10 +19,16 @@ export function notUpdatable(query: Query): string | undefined {
   if (query.hasAggregates) return 'Views that return aggregate functions are not automatically updatable.'
   if (query.windows.length > 0) return 'Views that return window functions are not automatically updatable.'
   if (query.hasSetReturning) return 'Views that return set-returning functions are not automatically updatable.'
-  if (baseOf(query) === undefined) {
-    return 'Views that do not select from a single table or view are not automatically updatable.'
-  }
-  return undefined
+  return baseOf(query) === undefined ? NO_SINGLE_TABLE : undefined
+}
+
+const NO_SINGLE_TABLE = 'Views that do not select from a single table or view are not automatically updatable.'
+
+/** The same of a view over a materialized view or a sequence, which a query reads as it does a table. */
+export function notOverTable(catalog: Pick<Catalog, 'relation'>, query: Query): string | undefined {
+  const base = baseOf(query)?.relation
+  const kind = base?.kind === 'table' ? catalog.relation(base.oid)?.kind : undefined
+  return kind === 'm' || kind === 'S' ? NO_SINGLE_TABLE : undefined
 }
 
 /** The one table or view that a view's FROM names. */

@@ -12,7 +12,7 @@ import { firingRules, replacesAll } from '../../catalog/descriptors/rules.ts'
 import { domainDefault } from '../../catalog/types/domains.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Modify, OnConflict, Query, Relation, Target } from '../../plan/query.ts'
-import { baseOf, notUpdatable } from '../../plan/updatable.ts'
+import { baseOf, notOverTable, notUpdatable } from '../../plan/updatable.ts'
 import { replaceVars } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
@@ -130,9 +130,25 @@ export function throughViews(b: BindContext, query: Query): Query {
     const checked = cascaded || option !== undefined
     cascaded ||= option === 'cascaded'
     isGuarded ||= isBarrier(view)
+    refuseUnchangeable(b, view, unfenced(view, target.query), current.command)
     current = throughView(current, current.modify!, target, view, { checked, isGuarded })
     wantBelow(b, view, target.query, letters, current)
   }
+}
+
+function refuseUnchangeable(b: BindContext, view: RelationRow, source: Query, command: Query['command']): void {
+  const change = command as keyof typeof CANNOT
+  const why = notUpdatable(source) ?? notOverTable(b.catalog, source) ?? noUpdatableColumn(source, change)
+  const { verb, gerund, event } = CANNOT[change]
+  if (why !== undefined) {
+    throw sqlError('55000', `cannot ${verb} view "${view.name}"`, {
+      detail: why,
+      hint: `To enable ${gerund} the view, provide an INSTEAD OF ${event} trigger or an unconditional ON ${event} DO INSTEAD rule.`,
+    })
+  }
+  const base = b.catalog.relation(relationOf(baseOf(source)!.relation)!)!
+  if (base.virtual && base.kind !== 'v')
+    throw sqlError('42501', `permission denied: "${base.name}" is a system catalog`)
 }
 
 /** An INSERT takes the defaults of each view that it passes, for the columns that have no value yet. */
@@ -174,14 +190,6 @@ function throughView(
 ): Query {
   const source = withOwnersPolicies(view, unfenced(view, target.query))
   const command = query.command as keyof typeof CANNOT
-  const why = notUpdatable(source) ?? noUpdatableColumn(source, command)
-  const { verb, gerund, event } = CANNOT[command]
-  if (why !== undefined) {
-    throw sqlError('55000', `cannot ${verb} view "${view.name}"`, {
-      detail: why,
-      hint: `To enable ${gerund} the view, provide an INSTEAD OF ${event} trigger or an unconditional ON ${event} DO INSTEAD rule.`,
-    })
-  }
   const column = (at: number, insert: boolean): number => {
     const found = baseColumn(source, at)
     if (typeof found === 'number') return found

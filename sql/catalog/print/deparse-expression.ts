@@ -48,7 +48,7 @@ export function printExpression(p: Printer, bound: Expression, implicit: boolean
     printRowAgainstQuery(p, comparison)
     return
   }
-  const e = withoutHiddenOperator(p.scope, bound)
+  const e = withoutHiddenOperator(p.scope, asColumn(p, bound))
   switch (e.kind) {
     case 'const':
       printConst(p, e, 'needed')
@@ -167,12 +167,7 @@ export function printExpression(p: Printer, bound: Expression, implicit: boolean
       printList(p, '', e.right, '))', printItem)
       return
     case 'field': {
-      // A column of a relation's own row is that column.
-      if (e.arg.kind === 'var' && e.arg.column === 0) {
-        p.text += varName(p, { ...e.arg, column: columnOfField(p, e.arg, e.index) }, false)
-        return
-      }
-      const bare = e.arg.kind === 'subscript' || e.arg.kind === 'field'
+      const bare = e.arg.kind === 'subscript' || asColumn(p, e.arg).kind === 'field'
       if (!bare) p.text += '('
       printExpression(p, e.arg, true)
       if (!bare) p.text += ')'
@@ -335,6 +330,16 @@ function columnOfField(p: Printer, row: Extract<Expression, { kind: 'var' }>, in
   if (level.kind === 'none') return index + 1
   if (level.kind === 'table') return level.row.columns.filter((column) => !column.dropped)[index]!.number
   return level.query.relations[row.relation]!.columns.flatMap(({ type }, i) => (type === 0 ? [] : [i + 1]))[index]!
+}
+
+/** A field of a relation's own row, or of a join's, is that column. */
+function asColumn(p: Printer, e: Expression): Expression {
+  if (e.kind !== 'field') return e
+  const row = asColumn(p, e.arg)
+  if (row.kind === 'var' && row.column === 0)
+    return { ...row, column: columnOfField(p, row, e.index), type: e.type, typmod: e.typmod }
+  const isJoin = row.kind === 'row' && row.type === OID.record && row.names?.[0] !== undefined
+  return isJoin ? asColumn(p, row.fields[e.index]!) : e
 }
 
 /** 'p.id'; of a whole row 'p.*'. `bare`: the column's name alone. */
@@ -642,7 +647,8 @@ const testsCase = (e: Expression): boolean =>
   (e.kind === 'call' && e.args.length > 0 && testsCase(e.args[0]!))
 
 function printSubscript(p: Printer, e: Extract<Expression, { kind: 'subscript' }>): void {
-  const bare = e.container.kind === 'var' || e.container.kind === 'field' || e.container.kind === 'param'
+  const { kind } = asColumn(p, e.container)
+  const bare = kind === 'var' || kind === 'field' || kind === 'param'
   if (!bare) p.text += '('
   printExpression(p, e.container, true)
   if (!bare) p.text += ')'

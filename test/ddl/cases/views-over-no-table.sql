@@ -1,0 +1,16 @@
+create table t (id int, v int);
+insert into t values (1, 10);
+create materialized view m as table t;
+create view over_m as table m;
+create view above as table over_m;
+update over_m set v = 0;
+delete from above;
+insert into above values (2, 20);
+table m;
+create rule passed as on insert to over_m do instead insert into t values (new.id, new.v);
+insert into above values (2, 20);
+select * from t order by 1;
+create sequence s;
+create view over_s as table s;
+insert into over_s values (1, 1, true);
+update over_s set last_value = 5;
