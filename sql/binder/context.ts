@@ -28,7 +28,7 @@ export interface BindContext {
   readonly searchPath: readonly Oid[]
   /** Found beside those on the path: some of a printed body's have no place for their schema. */
   readonly knownOperators?: ReadonlySet<Oid>
-  /** Those that a printed body calls: a namesake that has come since does not stand in. */
+  /** Those that a printed body or condition calls, or whole schemas: a namesake that has come since does not stand in. */
   readonly calledFunctions?: ReadonlySet<Oid>
   /** What a kept text of a body or rule uses; whole schemas while it is made. No other function or operator on the path may stand in. */
   readonly uses?: ReadonlySet<Oid>

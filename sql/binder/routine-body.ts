@@ -7,7 +7,7 @@ import { systemScope } from '../catalog/print/deparse.ts'
 import { operatorsIn } from '../catalog/print/hidden-operators.ts'
 import { bodyText, isPrintable, isStandard, parameterNames } from '../catalog/print/routine-text.ts'
 import { parse } from '../parser/parser.ts'
-import { nodesOf } from '../plan/walk.ts'
+import { functionsIn } from '../plan/walk.ts'
 import { sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import type { BindContext } from './context.ts'
@@ -55,7 +55,7 @@ export function lookupsIn({
   statements,
 }: FunctionRow): Partial<Pick<BindContext, 'searchPath' | 'knownOperators' | 'calledFunctions'>> {
   if (statements?.every(isPrintable) !== true) return {}
-  const calledFunctions = new Set(nodesOf(statements).flatMap((node) => ('function' in node ? node.function : [])))
+  const calledFunctions = new Set(functionsIn(statements))
   return { searchPath: SYSTEM_PATH, knownOperators: operatorsIn(statements), calledFunctions }
 }
 

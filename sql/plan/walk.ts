@@ -1,4 +1,5 @@
 /** Walking and rewriting expression trees: the one list of which node has which children. */
+import type { Oid } from '../../storage/keys/brand.ts'
 import { passNode } from '../types/deadline.ts'
 import { signChange } from '../types/number/oid-casts.ts'
 import { OID } from '../types/oids.ts'
@@ -170,6 +171,9 @@ export function nodesOf(tree: unknown): TreeNode[] {
   })
   return nodes
 }
+
+export const functionsIn = (tree: unknown): Oid[] =>
+  nodesOf(tree).flatMap((node) => ('function' in node ? node.function : []))
 
 const shapes = new WeakMap<object, number>()
 const mix = (hash: number, next: number): number => Math.imul(hash ^ next, 0x9e3779b1) ^ (hash >>> 15)

@@ -2,8 +2,10 @@
  * Scalar expressions: parse trees to bound, typed trees. One handler a node tag, in one table; what is not in the table is
  * not supported and says so.
  */
+
 import type { A_Expr, BoolExpr, CaseExpr, Node, SQLValueFunctionOp, TypeCast } from '@pgsql/types'
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { namedRow } from '../../catalog/types/collations.ts'
 import { tagOf } from '../../parser/parser.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression, SqlValueOp } from '../../plan/expression.ts'
@@ -402,14 +404,17 @@ function bindOperator(b: BindContext, scope: Scope, node: A_Expr): Expression {
         location,
       )
       if (call.kind !== 'call') throw notSupported('NULLIF of these types')
+      const [left] = call.args as [Expression]
+      // A row is compared as any record, and stays what it is.
+      const { type, typmod } = left.kind === 'relabel' && left.display === 'implicit' ? namedRow(left) : left
       return {
         kind: 'nullif',
         function: call.function,
         operator: call.operator!,
-        left: call.args[0]!,
+        left,
         right: call.args[1]!,
-        type: call.args[0]!.type,
-        typmod: call.args[0]!.typmod,
+        type,
+        typmod,
       }
     }
     case 'AEXPR_IN':

@@ -332,7 +332,8 @@ export function functionsNamed(
   const all = b.catalog.functionsByName(name)
   if (namespace === undefined) return all.filter((row) => pathRank(b, row.namespace) >= 0 && mayBeMeant(b, row))
   const own = all.filter((row) => row.namespace === namespace)
-  const called = b.calledFunctions && own.filter(({ oid }) => b.calledFunctions!.has(oid))
+  const called =
+    b.calledFunctions && own.filter((row) => b.calledFunctions!.has(row.oid) || b.calledFunctions!.has(namespace))
   if (namespace !== PG_CATALOG && called !== undefined && called.length > 0) return called
   return own.length === 0 && isAlsoIn(b.catalog, namespace, name)
     ? all.filter((row) => row.namespace === PG_CATALOG)

@@ -63,13 +63,19 @@ export function checkedApart(b: BindContext, bind: (b: BindContext) => Query): Q
 }
 
 /** For a rule's actions: no variable or WITH query of the caller's is seen there, nor a function or operator in a schema of theirs. */
-export function ownersContext(b: BindContext, table: RelationRow, rule: RuleRow): BindContext {
+export function ownersContext(
+  b: BindContext,
+  table: RelationRow,
+  rule: RuleRow,
+  calledFunctions?: ReadonlySet<Oid>,
+): BindContext {
   const inner = derived(b, {
     owner: table.owner,
     rule: Symbol(rule.name),
     searchPath: ownersPath(b, table.owner, rule.uses),
     uses: new Set(rule.uses.map(({ object }) => object)),
     viewAccesses: b.checked ?? b.viewAccesses,
+    ...(calledFunctions && { calledFunctions }),
   })
   for (const key of ['variables', 'routine', 'transitions', 'labels']) Reflect.deleteProperty(inner, key)
   return inner

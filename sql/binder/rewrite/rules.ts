@@ -13,13 +13,14 @@
  */
 
 import type { DeleteStmt, InsertStmt, Node, NotifyStmt, ResTarget, SelectStmt, UpdateStmt } from '@pgsql/types'
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, RelationRow, RuleRow } from '../../catalog/catalog.ts'
 import { replacesAll, ruledConflict } from '../../catalog/descriptors/rules.ts'
 import { triggerCondition } from '../../catalog/print/trigger-text.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { NO_RELATION, type Query } from '../../plan/query.ts'
-import { replaceVars, some } from '../../plan/walk.ts'
+import { functionsIn, replaceVars, some } from '../../plan/walk.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { OID, PG_CATALOG } from '../../types/oids.ts'
 import { type BindContext, errorAt, findRelation } from '../context.ts'
@@ -136,7 +137,7 @@ function rewrite(
   const unless: Node[] = []
   let isReplaced = false
   for (const rule of rules) {
-    const context = ownersContext(b, table, rule)
+    const context = ownersContext(b, table, rule, functionsOf(rule))
     const condition = conditionOf(b, table, rule)
     const when = condition && (withOwnersQueries(context, happening.put(condition)) as Node)
     if (rule.instead && when === undefined) isReplaced = true
@@ -218,6 +219,11 @@ function statementOf(text: string): Node {
     texts.set(text, node)
   }
   return node
+}
+
+/** A condition is printed and read again, and must not come to call a later overload. Actions are rewritten when one is made. */
+function functionsOf({ when, uses }: RuleRow): ReadonlySet<Oid> | undefined {
+  return when && new Set([...functionsIn(when), ...uses.map(({ object }) => object)])
 }
 
 /** A rule's condition, over OLD and NEW, as a parse tree. */

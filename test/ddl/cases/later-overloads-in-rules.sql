@@ -1,0 +1,10 @@
+create table k (i int);
+create table told (what text);
+create function kind(anyelement) returns text language sql as $$select 'any'$$;
+create function kind(text, text) returns text language sql as $$select 'two'$$;
+create rule also_told as on insert to k where kind(new.i) = 'any' do also insert into told values (public.kind('a', 'b'));
+create rule kept_out as on insert to k where kind(new.i) = 'any' and new.i > 1 do instead nothing;
+create function kind(int) returns text return 'int';
+insert into k values (1), (2);
+table k;
+table told;

@@ -1,0 +1,13 @@
+create type pair as (x int, y text);
+create domain filled as pair;
+create table t (id int, c pair, d filled, l pair[]);
+insert into t values (1, '(1,a)', '(1,a)', '{}'), (2, '(,)', '(,)', '{}');
+select pg_typeof(nullif(c, '(,)'::pair)), pg_typeof(nullif(d, c)), pg_typeof(nullif(l, l)), pg_typeof(nullif(t, t)) from t where id = 1;
+select pg_typeof(nullif(row(1, 'a'::text), c)), pg_typeof(nullif(c, row(1, 'b'::text))) from t where id = 1;
+select (nullif(c, '(,)'::pair)).x, coalesce(nullif(c, '(,)'::pair), '(0,none)'), to_json(nullif(c, '(,)'::pair)) from t order by id;
+create view shown as select id, nullif(c, '(,)'::pair) as c from t;
+select pg_get_viewdef('shown');
+select id, (c).y from shown order by c, id;
+create index on t (nullif(c, '(,)'::pair));
+update t set c = nullif(c, '(,)'::pair), d = nullif(d, c);
+select * from t order by id;
