@@ -109,6 +109,27 @@ export function inOrder<R>(waiters: Waiters<R>): readonly R[] {
   return ordered
 }
 
+/** The rows that `inOrder` leaves out, in groups that have nothing to do with each other. */
+export function circlesOf<R>(waiters: Waiters<R>): R[][] {
+  const ordered = new Set(inOrder(waiters))
+  const neighbours = new Map<R, R[]>()
+  for (const [row, those] of waiters)
+    for (const waiter of ordered.has(row) ? [] : those) {
+      neighbours.getOrInsert(row, []).push(waiter)
+      neighbours.getOrInsert(waiter, []).push(row)
+    }
+  const circles: R[][] = []
+  for (const first of neighbours.keys()) {
+    const circle = new Set([first])
+    for (const row of circle) {
+      for (const next of neighbours.get(row)!) circle.add(next)
+      neighbours.delete(row)
+    }
+    circles.push([...circle])
+  }
+  return circles
+}
+
 /** undefined where one of the columns is NULL. */
 function textOf(
   row: Link,

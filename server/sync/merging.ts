@@ -7,7 +7,7 @@ import { backoffMs } from '../../replication/sync/delivery.ts'
 import type { History } from '../../replication/sync/history.ts'
 import { isRekeyed } from '../../replication/sync/key-changes.ts'
 import { Entries, idOf, OF_ROWS, overRows, type RowName } from './books.ts'
-import { inOrder, type Link, linkOf, waitersAmong } from './chains.ts'
+import { circlesOf, inOrder, type Link, linkOf, type Waiters, waitersAmong } from './chains.ts'
 import { applyRow } from './key-changes.ts'
 import { untie } from './knots.ts'
 import { hasSchema, type Ledger, type Step } from './ledger.ts'
@@ -17,8 +17,9 @@ import { OWN_PATH } from './table.ts'
 import { joinTwins } from './twins.ts'
 
 const STEP_ROWS = 256
-/** Rows that are applied together, at most. */
+/** Rows that are applied together, at most, unless they are one circle. */
 const KNOT_ROWS_MAX = 1024
+const CIRCLE_ROWS_MAX = 20_000
 /** Dead letters that get another chance after each change, in turns. */
 const DEAD_LETTERS_TRIED = 64
 const NAME = 'table_name AS "table", key'
@@ -214,16 +215,24 @@ async function retryUntilStuck(ledger: Ledger, names: readonly RowName[]): Promi
       const some = left.slice(from, from + KNOT_ROWS_MAX)
       stuck.push(...(await ledger.stepWithRows((step) => retry(step, some, false))))
     }
-    if (stuck.length === left.length) return left.length
+    const isStuck = stuck.length === left.length
+    if (isStuck && left.length <= KNOT_ROWS_MAX) return left.length
     // A chain that chains.ts does not see may come apart in one of the two directions.
     stuck.reverse()
-    left = stuck.length > KNOT_ROWS_MAX ? await chainsFirst(ledger, stuck) : stuck
+    if (stuck.length <= KNOT_ROWS_MAX) {
+      left = stuck
+      continue
+    }
+    // A step sees only its own rows' chains and circles. Longer ones are found beforehand.
+    const waiters = await waitersByName(ledger, stuck)
+    const untied = isStuck ? await untieCircles(ledger, waiters) : new Set()
+    if (isStuck && untied.size === 0) return left.length
+    left = [...new Set([...inOrder(waiters), ...stuck])].filter((name) => !untied.has(name))
   }
   return 0
 }
 
-/** A step sees only its own rows' chains. One that is longer is put in order beforehand. */
-async function chainsFirst(ledger: Ledger, names: readonly RowName[]): Promise<readonly RowName[]> {
+async function waitersByName(ledger: Ledger, names: readonly RowName[]): Promise<Waiters<RowName>> {
   const links = new Map<Link, RowName>()
   for (let from = 0; from < names.length; from += STEP_ROWS) {
     const read = await ledger.stepWithRows(async (step) => {
@@ -237,8 +246,23 @@ async function chainsFirst(ledger: Ledger, names: readonly RowName[]): Promise<r
     for (const [link, name] of read) links.set(link, name)
   }
   const all = [...links.keys()]
-  const chained = inOrder(await ledger.step((step) => waitersAmong(step, all, all)))
-  return [...new Set([...chained.map((link) => links.get(link)!), ...names])]
+  const waiters = await ledger.step((step) => waitersAmong(step, all, all))
+  const nameOf = (link: Link): RowName => links.get(link)!
+  return new Map([...waiters].map(([link, those]) => [nameOf(link), those.map(nameOf)]))
+}
+
+/** No circle is parted, so one may make a step long. Gives the rows that were applied. */
+async function untieCircles(ledger: Ledger, waiters: Waiters<RowName>): Promise<ReadonlySet<RowName>> {
+  const steps: RowName[][] = []
+  for (const circle of circlesOf(waiters).filter(({ length }) => length <= CIRCLE_ROWS_MAX)) {
+    const last = steps.at(-1)
+    if (last !== undefined && last.length + circle.length <= KNOT_ROWS_MAX) last.push(...circle)
+    else steps.push(circle)
+  }
+  const applied = new Set(steps.flat())
+  for (const names of steps)
+    for (const name of await ledger.stepWithRows((step) => retry(step, names, false))) applied.delete(name)
+  return applied
 }
 
 /** Gives those that are still not applied. `leavesChains`: they are not tried as parts of a knot. */

@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
+import { circlesOf } from '../../server/sync/chains.ts'
 import { random } from '../oracle/differential-queries.ts'
+import { isLong } from '../support/rounds.ts'
 import { agreed, failure, inSync, type Node, ok, pair, startNode } from './nodes.ts'
 
 const NOTES = `CREATE TABLE notes (id int PRIMARY KEY, title text, body text, likes int DEFAULT 0, tags text[] DEFAULT '{}');
@@ -519,6 +521,21 @@ test('a chain that is longer than a step is applied in its order', { timeout: 12
   await inSync(a)
   expect(await agreed([a, b], 'SELECT count(*)::int FROM messages')).toEqual([[1200]])
   expect(await agreed([b], 'SELECT last_value < 1200 * 12 FROM attempts')).toEqual([[true]])
+})
+
+test('circles are found beside chains, with the rows that wait behind them', () => {
+  const waiters = new Map(Object.entries({ a: ['b'], b: ['c'], x: ['y'], y: ['x', 'z'], c: ['p'], p: ['q'], q: ['p'] }))
+  expect(circlesOf(waiters).map((circle) => circle.sort().join(''))).toEqual(['xyz', 'pq'])
+})
+
+test.runIf(isLong)('a circle that is longer than a step is applied as one', { timeout: 300_000 }, async () => {
+  const schema = synced('items (id int PRIMARY KEY, place int UNIQUE DEFERRABLE)')
+  const [a, b] = await pair(schema, schema, { batchSize: 1024, retryIntervalMs: 3_600_000, ackTimeoutMs: 3_600_000 })
+  await a.sql('INSERT INTO items SELECT i, i FROM generate_series(1, 1100) i')
+  await inSync(a)
+  await a.sql('UPDATE items SET place = place % 1100 + 1')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT count(*)::int FROM items WHERE place = id % 1100 + 1')).toEqual([[1100]])
 })
 
 test.each([
