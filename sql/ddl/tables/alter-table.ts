@@ -108,6 +108,20 @@ function namesColumn(tree: unknown, name: string): boolean {
   return Object.values(tree).some((each) => namesColumn(each, name))
 }
 
+/** A query of a partitioned table reads the partitions that it was planned with, and nothing of the table itself. */
+const BESIDE_READERS: ReadonlySet<AlterTableCmd['subtype']> = new Set([
+  'AT_AttachPartition',
+  'AT_DetachPartition',
+  'AT_EnableTrig',
+  'AT_DisableTrig',
+  'AT_EnableAlwaysTrig',
+  'AT_EnableReplicaTrig',
+  'AT_EnableTrigAll',
+  'AT_DisableTrigAll',
+  'AT_EnableTrigUser',
+  'AT_DisableTrigUser',
+])
+
 export function registerAlterTable(): void {
   defineDdl(
     'AlterTableStmt',
@@ -115,12 +129,13 @@ export function registerAlterTable(): void {
     async (ddl, node) => {
       const row = await openAltered(ddl, node)
       if (row === undefined) return alterTag(node.objtype)
-      requireNotInUse(ddl, row, 'ALTER TABLE')
+      const commands = (node.cmds ?? []).flatMap((each) => ('AlterTableCmd' in each ? [each.AlterTableCmd] : []))
+      const mayBeRead = row.partitioning !== undefined && commands.every(({ subtype }) => BESIDE_READERS.has(subtype))
+      requireNotInUse(ddl, row, 'ALTER TABLE', mayBeRead)
       if (row.detaching === true)
         throw sqlError('55000', `cannot alter partition "${row.name}" with an incomplete detach`, {
           hint: 'Use ALTER TABLE ... DETACH PARTITION ... FINALIZE to complete the pending detach operation.',
         })
-      const commands = (node.cmds ?? []).flatMap((each) => ('AlterTableCmd' in each ? [each.AlterTableCmd] : []))
       const types = commands.filter((command) => pass(command) === TYPES_PASS)
       const ordered = commands
         .map((command, i) => ({ command, i, at: dropsWhatIsRead(command, types) ? TYPES_PASS + 1 : pass(command) }))

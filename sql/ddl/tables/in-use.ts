@@ -8,15 +8,16 @@ import type { Portal } from '../../session/portal.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 
-/** Throws 55006. `command`: the statement's name in the message. */
-export function requireNotInUse({ session }: Ddl, table: RelationRow, command: string): void {
+/** Throws 55006. `command`: the statement's name in the message. `mayBeRead`: only writers are in its way. */
+export function requireNotInUse({ session }: Ddl, table: RelationRow, command: string, mayBeRead = false): void {
   const readsIt = (portal: Portal): boolean => {
     if (!isReading(portal) || portal.prepared === undefined) return false
     const { relationsUsed, planned } = portal.prepared
-    return relationsUsed.has(table.oid) || planned.reads.includes(table.oid) || planned.writes.includes(table.oid)
+    if (planned.writes.includes(table.oid)) return true
+    return !mayBeRead && (relationsUsed.has(table.oid) || planned.reads.includes(table.oid))
   }
-  if (session.tablesInUse.has(table.oid) || session.portals.values().some(readsIt))
-    throw refusal(command, table, IN_USE)
+  const isInUse = mayBeRead ? session.tablesInUse.isWritten(table.oid) : session.tablesInUse.has(table.oid)
+  if (isInUse || session.portals.values().some(readsIt)) throw refusal(command, table, IN_USE)
   if (session.deferred.isAbout(table.oid)) throw refusal(command, table, 'it has pending trigger events')
 }
 
