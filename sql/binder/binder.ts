@@ -19,6 +19,7 @@ import { bindExpression } from './expression/expression.ts'
 import { assignTo, bindPart } from './modify/assignment.ts'
 import { bindInsert } from './modify/insert.ts'
 import { bindMerge } from './modify/merge.ts'
+import { targetItem } from './modify/target.ts'
 import { bindDelete, bindUpdate } from './modify/update-delete.ts'
 import type { OwnQuery } from './rewrite/rule-context.ts'
 import { type Assign, withRules } from './rewrite/rules.ts'
@@ -126,10 +127,13 @@ function noteRelations(b: BindContext, query: Query): void {
   for (const cte of query.ctes) noteRelations(b, cte.query)
 }
 
+/** A domain's value stands in no schema. */
+type TableOfExpression = Pick<RelationRow, 'name' | 'columns' | 'rowType'> & Partial<Pick<RelationRow, 'namespace'>>
+
 /** An expression over one table's columns (relation 0): CHECK, DEFAULT, index expressions, generated columns. */
 export function bindTableExpression(
   b: BindContext,
-  table: Pick<RelationRow, 'name' | 'columns' | 'rowType'> | undefined,
+  table: TableOfExpression | undefined,
   node: Node,
   clause: Clause,
 ): Expression {
@@ -144,7 +148,7 @@ export function bindTableExpression(
       columns: columnsOf(table as RelationRow),
       lateral: false,
     })
-    scope.items = [itemOf(0, scope.relations[0]!, { rowType: table.rowType })]
+    scope.items = [targetItem(b, scope, table)]
   }
   const e = bindExpression(b, scope, node)
   checkCollations(b, e)
@@ -154,7 +158,7 @@ export function bindTableExpression(
 /** A boolean condition over one table. */
 export const bindTableCondition = (
   b: BindContext,
-  table: Pick<RelationRow, 'name' | 'columns' | 'rowType'>,
+  table: TableOfExpression,
   node: Node,
   clause: Clause,
   construct: string,

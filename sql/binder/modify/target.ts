@@ -56,9 +56,9 @@ export function targetRelation(
   return withBaseColumns(b, row, query, command)
 }
 
-export const targetItem = (b: BindContext, scope: Scope, row: RelationRow) => {
+export const targetItem = (b: BindContext, scope: Scope, row: Pick<RelationRow, 'rowType'> & Partial<RelationRow>) => {
   const relation = scope.relations[0]!
-  const schema = relation.aliased ? undefined : b.catalog.namespace(row.namespace)?.name
+  const schema = relation.aliased || row.namespace === undefined ? undefined : b.catalog.namespace(row.namespace)?.name
   return itemOf(0, relation, { rowType: row.rowType, ...(schema === undefined ? {} : { schema }) })
 }
 
