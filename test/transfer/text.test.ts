@@ -126,6 +126,13 @@ test('domains and money are read as the file writes numbers and dates', async ()
   expect(rows).toEqual(['(1250,2024-03-02,$12.50)', '(1,1970-01-01,$1.00)'])
 })
 
+test('a date without marks goes into a column of dates, and into no new one', async () => {
+  const table = 'CREATE TABLE people (d date, t timestamp)'
+  expect((await load('d,t\n20240105,20241231 13:05\n', {}, table)).rows).toEqual(['(2024-01-05,"2024-12-31 13:05:00")'])
+  await expect(load('d\n31122024\n', {}, table)).rejects.toThrow('"31122024" is no date')
+  expect((await load('d,n\n20240105,1\n')).rows).toEqual(['(20240105,1)'])
+})
+
 test('quotes behind backslashes are named, and a backslash at the end of a cell is none', async () => {
   await expect(load('id,t\n1,"a \\"q\\" b"\n2,"c"\n')).rejects.toThrow('line 2: a quote is written as \\" there')
   expect((await load('t,id\n"C:\\",1\n')).rows).toEqual(['("C:\\\\",1)'])

@@ -257,6 +257,9 @@ export const sqlName = (text: string): string =>
 /** As a server prints them, also those that nobody types. */
 const PRINTED_MOMENT = /^(?:-?infinity|\d{4,}-\d\d-\d\d(?: [\d:.]+(?:[-+][\d:]+)?)?(?: BC)?)$/
 
+/** 20240105 is a date only where the column says so. */
+const COMPACT_DATE = /^\s*(\d{4})(\d\d)(\d\d)(?![\d./-])/
+
 /** pandas writes 1.0 once a column has a gap. 1.000 is left to be refused: it may be a thousand. */
 const ZERO_FRACTION = /(?<=\d)\.(?!000$)0+$/
 
@@ -283,7 +286,8 @@ function conversion(
   if (/^(numeric|real|double)\b/.test(type)) return { take: (cell) => numberOf(cell, decimal), what: 'number' }
   if (/^(date|timestamp|timestamptz)\b/.test(type))
     return {
-      take: (cell) => momentOf(cell, days, daysWithPoints)?.text ?? PRINTED_MOMENT.exec(cell)?.[0],
+      take: (cell) =>
+        momentOf(cell.replace(COMPACT_DATE, '$1-$2-$3'), days, daysWithPoints)?.text ?? PRINTED_MOMENT.exec(cell)?.[0],
       what: 'date',
     }
   if (type === 'boolean')
