@@ -43,7 +43,15 @@ import { AlopexSource } from './from-alopex.ts'
 import { PostgresSource } from './from-postgres.ts'
 import { takeGate } from './gate.ts'
 import { leftByMigration } from './left-behind.ts'
-import { advance, dropProgress, noteSwitched, type Progress, readProgress, writeProgress } from './progress.ts'
+import {
+  advance,
+  dropProgress,
+  isSameProgress,
+  noteSwitched,
+  type Progress,
+  readProgress,
+  writeProgress,
+} from './progress.ts'
 import { redefined, type Source } from './source.ts'
 
 /** Advisory locks at the target: of whoever writes there, and of a switch that waits for it. */
@@ -172,6 +180,7 @@ export class Migration {
       if (!(await isEmpty(this.#to))) throw new Error('the target database is not empty')
       await this.#to.query('BEGIN')
       await this.#note({ phase: 'new' })
+      await this.#refuseItself()
     }
     // A copy that was broken off has lost its snapshot.
     const { name } = this.#progress!
@@ -195,6 +204,13 @@ export class Migration {
     await dropProgress(this.#to)
     await this.#commit('copied')
     this.#progress = undefined
+  }
+
+  async #refuseItself(): Promise<void> {
+    if (!(await isSameProgress(this.#from, this.#to))) return
+    await dropProgress(this.#to)
+    this.#progress = undefined
+    throw new Error('the source and the target are the same database')
   }
 
   /** What empties or rewrites a table does not heed snapshots. */

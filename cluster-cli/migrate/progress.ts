@@ -33,6 +33,13 @@ export async function readProgress(target: pg.ClientBase): Promise<Progress | un
   return row && { ...row, position: BigInt(row.position) }
 }
 
+/** Two addresses may be nodes of one cluster. The catalog is asked first: the source's role may not read what an earlier migration has left. */
+export async function isSameProgress(source: pg.ClientBase, target: pg.ClientBase): Promise<boolean> {
+  const text = `SELECT c.oid FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE nspname = $1 AND relname = 'progress'`
+  const [[there], [here]] = [await column(source, text, [OWN_SCHEMA]), await column(target, text, [OWN_SCHEMA])]
+  return there === here && (await readProgress(source))?.name === (await readProgress(target))?.name
+}
+
 /** In the caller's transaction. */
 export async function writeProgress(
   target: pg.ClientBase,

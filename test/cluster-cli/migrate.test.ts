@@ -7,6 +7,7 @@ import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vit
 import { readFrom } from '../../cluster-cli/migrate/connections.ts'
 import { migrate as migrateServer } from '../../cluster-cli/migrate/migrate.ts'
 import { ask, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
+import { program } from '../support/doors.ts'
 import { cut, startProxy } from '../support/proxy.ts'
 import { psql } from '../support/psql.ts'
 import { postgresBin, startAlopex, startPostgres, type TestServer } from '../support/server.ts'
@@ -20,6 +21,25 @@ const SEEN = `TABLE "odd; schema"."a ""table""" ORDER BY 1; TABLE parent ORDER B
   SELECT count(*) FROM pg_indexes WHERE tablename = 'early'; SELECT has_function_privilege('clerk', 'note()', 'EXECUTE');
   TABLE lenient ORDER BY 1; SELECT conname, convalidated FROM pg_constraint WHERE conname IN ('positive', 'below') ORDER BY 1;
   SET ROLE clerk; TABLE parent`
+
+test('an empty database is not moved onto itself', { timeout: LIMIT_MS }, async () => {
+  const start = nodeStarter()
+  const primary = await start('a', '--mode', 'primary')
+  const replica = await start('b', '--mode', 'replica', ...following(primary))
+  const args = [
+    '--from',
+    `127.0.0.1:${replica.port}/postgres`,
+    '-h',
+    '127.0.0.1',
+    '-p',
+    `${primary.port}`,
+    '-U',
+    'postgres',
+  ]
+  const { err } = await program(process.execPath, [PROGRAM, 'migrate', ...args, '--switch'])
+  expect(err).toContain('the source and the target are the same database')
+  expect(await ask(primary, "select from pg_namespace where nspname like 'alopex%'")).toEqual([])
+})
 
 test('--from takes what psql takes', () => {
   expect(readFrom('db1:5433', 'me')).toEqual({ host: 'db1', port: 5433, user: 'me' })
