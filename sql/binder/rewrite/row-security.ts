@@ -14,7 +14,7 @@ import { presentExpression } from '../../catalog/descriptors/stored-query.ts'
 import { hasPolicies, memberships, ownedBy } from '../../catalog/privileges/privileges.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { EMPTY_QUERY, type Modify, type PolicyCheck, type Query } from '../../plan/query.ts'
-import { replaceVars } from '../../plan/walk.ts'
+import { replaceVars, some } from '../../plan/walk.ts'
 import { sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
 import type { BindContext } from '../context.ts'
@@ -101,7 +101,8 @@ class Security {
 
   /** A policy's condition over the relation `at`, the policies of the tables that it reads in it too. */
   #bound(e: Expression, table: RelationRow, at: number, place: Place): Expression {
-    if (place.inside.includes(table.oid))
+    // A policy for writes may read its table, as long as those for reading ask no table in turn.
+    if (place.inside.includes(table.oid) && some(e, ({ kind }) => kind === 'subquery'))
       throw sqlError('42P17', `infinite recursion detected in policy for relation "${table.name}"`)
     const present = withPresentBarriers(this.#b, presentExpression(this.#b.catalog, e))
     const role = place.role === this.#reader.role ? undefined : place.role
