@@ -158,7 +158,15 @@ export function withKeysApart({ shared }: Level, query: Query): Query {
     keys.add(expression)
     return { ...target, expression }
   })
-  return { ...query, targets }
+  // A window's key is the first output that is written like it.
+  const asOutput = (e: Expression): Expression =>
+    targets[query.targets.findIndex(({ expression }) => sameExpression(expression, e))]?.expression ?? e
+  const windows = query.windows.map((window) => ({
+    ...window,
+    partitionBy: window.partitionBy.map(asOutput),
+    orderBy: window.orderBy.map((key) => ({ ...key, expression: asOutput(key.expression) })),
+  }))
+  return { ...query, targets, windows }
 }
 
 /** GROUPING(…) names keys by their places. */
