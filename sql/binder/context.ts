@@ -29,7 +29,7 @@ export interface BindContext {
   /** Found beside those on the path: some of a printed body's have no place for their schema. */
   readonly knownOperators?: ReadonlySet<Oid>
   /** Those that a printed body or condition calls, or whole schemas: a namesake that has come since does not stand in. */
-  readonly calledFunctions?: ReadonlySet<Oid>
+  readonly calledFunctions?: ReadonlySet<Oid> | undefined
   /** What a kept text of a body or rule uses; whole schemas while it is made. No other function or operator on the path may stand in. */
   readonly uses?: ReadonlySet<Oid>
   /** Who binds the statement. */

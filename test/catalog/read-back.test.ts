@@ -137,3 +137,8 @@ test('checks follow a change of type while their operator is off the path', asyn
     'alter type public.pair alter attribute c type text',
   )
 })
+
+test('NULLIF of a row is still taken beside a record, as an earlier release stored it', async () => {
+  await run("create function filled(x t) returns text return coalesce(nullif(x, x), row(0, 'none'::text))::text")
+  expect(await run('select filled(t) from t where a = 1')).toEqual(['filled', '(0,none)'])
+})

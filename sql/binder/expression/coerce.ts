@@ -506,13 +506,12 @@ export function selectCommonType(
 }
 
 /** The same of bound expressions: an error points at the one that does not fit. */
-export const commonTypeOf = (b: BindContext, list: readonly Expression[], construct: string): Oid =>
-  selectCommonType(
-    b,
-    list.map((e) => e.type),
-    construct,
-    (i) => placeOf(list[i]!),
-  )
+export function commonTypeOf(b: BindContext, list: readonly Expression[], construct: string): Oid {
+  // NULLIF of a named row was a record once, and stored bodies have it beside other records.
+  const hasRecords = list.some((e) => e.type === OID.record)
+  const types = list.map((e) => (hasRecords && e.kind === 'nullif' ? e.left.type : e.type))
+  return selectCommonType(b, types, construct, (i) => placeOf(list[i]!))
+}
 
 export function coerceToCommon(
   b: BindContext,

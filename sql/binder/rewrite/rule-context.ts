@@ -75,7 +75,7 @@ export function ownersContext(
     searchPath: ownersPath(b, table.owner, rule.uses),
     uses: new Set(rule.uses.map(({ object }) => object)),
     viewAccesses: b.checked ?? b.viewAccesses,
-    ...(calledFunctions && { calledFunctions }),
+    calledFunctions,
   })
   for (const key of ['variables', 'routine', 'transitions', 'labels']) Reflect.deleteProperty(inner, key)
   return inner

@@ -2,6 +2,7 @@
  * ALTER TABLE … ATTACH and DETACH PARTITION, INHERIT and NO INHERIT; ALTER INDEX … ATTACH PARTITION. A table that stands
  * already comes under a parent when it has all that the parent has; what it keeps when it leaves is then its own.
  */
+
 import type { AlterTableCmd, PartitionBoundSpec, RangeVar } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode } from '../../../storage/kv/kv.ts'
@@ -22,6 +23,7 @@ import {
 import { findColumn } from '../indexes/index-make.ts'
 import { withoutParent } from './alter-family.ts'
 import { addReferencedParts, releasePartition } from './foreign-parts.ts'
+import { requireNotWritten } from './in-use.ts'
 import { inChild, requireParent, withParent } from './inherit.ts'
 import { takeOwnRows } from './own-rows.ts'
 import { boundOf } from './partition-bounds.ts'
@@ -56,6 +58,8 @@ export async function attachPartition(ddl: Ddl, parent: RelationRow, command: Al
   if (child.parents !== undefined) throw sqlError('42809', 'cannot attach inheritance child as partition')
   if (child.partitioning === undefined && ddl.editor.children(child.oid).length > 0)
     throw sqlError('42809', 'cannot attach inheritance parent as partition')
+  // What a statement still writes to the new partition would not be held to its bound.
+  if (ddl.session.tablesInUse.has(parent.oid)) requireNotWritten(ddl, child.oid, 'ALTER TABLE', parent)
   forbidCircle(ddl, parent, child)
   forbidOtherPersistence(parent, child)
   const extra = child.columns.find((column) => !column.dropped && findColumn(parent, column.name) === undefined)

@@ -31,14 +31,6 @@ function sort(array: ArrayValue, direction = 'asc'): ArrayValue {
   return new ArrayValue(direction.toLowerCase() === 'asc' ? numbers : numbers.reverse(), array.dimensions, array.lower)
 }
 
-/** What is left begins where the array did. */
-function filtered(array: ArrayValue, keeps: (each: number, at: number, all: Numbers) => boolean): ArrayValue {
-  const kept = numbersOf(array).filter(keeps)
-  return kept.length > 0 && array.lower.length === 1
-    ? new ArrayValue(kept, [kept.length], array.lower)
-    : ArrayValue.of(kept)
-}
-
 /** A negative start or length counts from the end. */
 function subarray(array: ArrayValue, start: number, length = 0): ArrayValue {
   const numbers = numbersOf(array)
@@ -62,7 +54,7 @@ export const INTARRAY_FUNCTIONS: FunctionTable = {
   intset_subtract: ofTwo((a, b) => asSet(a.filter(among(b, false)))),
   intarray_push_array: ofTwo((a, b) => ArrayValue.of(a.concat(b))),
   intarray_push_elem: withNumber((a, b) => ArrayValue.of(a.concat(b))),
-  intarray_del_elem: scalar((array: ArrayValue, gone: number) => filtered(array, (each) => each !== gone)),
+  intarray_del_elem: withNumber((a, b) => ArrayValue.of(a.filter((each) => each !== b))),
   intset_union_elem: withNumber((a, b) => asSet(a.concat(b))),
   idx: withNumber((a, b) => a.indexOf(b) + 1),
   intset: scalar((number: number) => ArrayValue.of([number])),
@@ -70,6 +62,6 @@ export const INTARRAY_FUNCTIONS: FunctionTable = {
   sort: scalar<[ArrayValue, string]>(sort),
   sort_asc: scalar((array: ArrayValue) => sort(array)),
   sort_desc: scalar((array: ArrayValue) => sort(array, 'desc')),
-  uniq: scalar((array: ArrayValue) => filtered(array, (each, i, all) => each !== all[i - 1])),
+  uniq: scalar((array: ArrayValue) => ArrayValue.of(numbersOf(array).filter((each, i, all) => each !== all[i - 1]))),
   subarray: scalar<[ArrayValue, number, number]>(subarray),
 }

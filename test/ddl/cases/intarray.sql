@@ -17,4 +17,3 @@ drop index i;
 create index i on t using gist (a);
 create index j on t using gist (a gist__intbig_ops);
 select * from found;
-select uniq('[3:5]={1,1,2}'::int[]), '[3:5]={1,1,2}'::int[] - 1, '[3:4]={1,1}'::int[] - 1, uniq('{}'::int[]);

@@ -8,3 +8,8 @@ create function kind(int) returns text return 'int';
 insert into k values (1), (2);
 table k;
 table told;
+create table next (i int);
+create rule passed_on as on insert to next do also insert into told values (public.kind(1));
+create rule passing as on insert to k where kind(new.i::text) = 'any' do also insert into next values (1);
+insert into k values (1);
+select * from told order by 1;
