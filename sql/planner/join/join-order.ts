@@ -15,6 +15,7 @@ import {
   joinOption,
   type Member,
 } from './join-pair.ts'
+import { hasLateralEffects } from './laterals.ts'
 
 /** Sets of members are bits of one number. */
 export const POOL_MEMBERS_MAX = 28
@@ -110,7 +111,7 @@ export function poolOf(
       return {
         ...member,
         bit: 1 << i,
-        neededBits: bitsOf(member.needs),
+        neededBits: bitsOf(member.needs) | bitsOf(effectsAhead(c, member, members, conditions)),
         paths: (more, reachable, slots) =>
           member.paths(more.length === 0 ? mine : [...mine, ...more], reachable, slots),
         inner: new Map(),
@@ -121,6 +122,33 @@ export function poolOf(
       .filter(({ set }) => (set & (set - 1)) !== 0),
   }
 }
+
+/**
+ * A LATERAL that may write runs once for each row that it reads, not again for each element of a list that its answers are paired with:
+ *
+ *     FROM batches b, unnest(b.tasks) WITH ORDINALITY t, send(b.messages) WITH ORDINALITY s WHERE t.ordinality = s.ordinality
+ *
+ * Gives the relations that come before such a list for this reason. One with other conditions may spare the write, and keeps its place.
+ */
+function effectsAhead(
+  c: JoinContext,
+  list: Member,
+  members: readonly Member[],
+  conditions: readonly Expression[],
+): ReadonlySet<number> {
+  const hasEffects = ({ relations }: Member) => hasLateralEffects(c.level.shared.catalog, c.relations, relations)
+  if (list.needs.size === 0 || list.relations.values().some((at) => c.relations[at]!.kind !== 'function')) return NONE
+  const asked = conditions.map((e) => relationsIn(e)).filter((read) => !read.isDisjointFrom(list.relations))
+  const writer = members.find(
+    (member) =>
+      member !== list &&
+      member.needs.isSubsetOf(list.needs) &&
+      asked.every((read) => !read.isDisjointFrom(member.relations)) &&
+      hasEffects(member),
+  )
+  return writer === undefined || asked.length === 0 || hasEffects(list) ? NONE : writer.relations
+}
+const NONE: ReadonlySet<number> = new Set()
 
 /** The conditions that can be asked first when a member joins these others. */
 function conditionsBetween(pool: Pool, path: Path, outer: number, bit: number): Expression[] {

@@ -1,0 +1,15 @@
+create table log(n serial, x int); create table t(id int, l int[]); insert into t values(1,'{1,2,3}'),(2,'{4,5}');
+create function send(l int[]) returns setof int language plpgsql as 'begin return query insert into log(x) select unnest(l) returning n; end';
+create function one(i int) returns int language plpgsql as 'begin insert into log(x) values(i); return i; end';
+create function cnt() returns bigint language sql as 'with d as (delete from log returning 1) select count(*) from d';
+select count(*) from t cross join lateral unnest(l) with ordinality a(x,o) cross join lateral send(l) with ordinality b(y,o) where a.o=b.o; select cnt();
+select count(*) from t, lateral send(l) with ordinality b(y,o), lateral unnest(l) with ordinality a(x,o) where a.o=b.o; select cnt();
+select count(*) from t, unnest(l) a, send(l) b; select cnt();
+select count(*) from t, unnest(l) a, one(id) b; select cnt();
+select count(*) from t, generate_series(1,id+2) a, one(id) b; select cnt();
+select count(*) from t, generate_series(1,3) a, one(id) b; select cnt();
+select count(*) from t, generate_series(1,3) a, send(l) b; select cnt();
+select count(*) from t, unnest(l) a, one(id) b where a>4; select cnt();
+select count(*) from t, unnest(l) a, lateral (select one(id)) b(z) where z>0; select cnt();
+select count(*) from t, jsonb_array_elements(to_jsonb(l)) a, send(l) b; select cnt();
+select count(*) from t, (values(1),(2)) v, one(id) b; select cnt();
