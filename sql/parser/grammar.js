@@ -22,8 +22,13 @@ export const openGrammar = (factory, compiled) =>
 export function readTree(module, sql) {
   const junk = findJunk(sql)
   let tree = treeOf(module, sql)
+  let text = sql
   if (tree.message?.startsWith(`syntax error at or near "'`) && sql.includes('--'))
-    tree = treeOf(module, withoutLineComments(sql))
+    tree = treeOf(module, (text = withoutLineComments(sql)))
+  if (tree.message?.startsWith('syntax error') && /\bjson\b/i.test(sql)) {
+    const other = treeOf(module, text, true)
+    if (typeof other === 'string' || other.position > tree.position) tree = other
+  }
   if (junk === undefined) return tree
   const isBefore = typeof tree !== 'string' && tree.position > 0 && tree.position < junk.position
   return isBefore ? tree : { ...junk, isJunk: true }
@@ -41,9 +46,9 @@ function withoutLineComments(sql) {
   return text + sql.slice(end)
 }
 
-function treeOf(module, sql) {
+function treeOf(module, sql, isAnyJson = false) {
   if (sql.includes('\0')) return { message: 'invalid byte sequence for encoding "UTF8": 0x00', position: 0 }
-  const disguised = disguiseLaterWords(sql)
+  const disguised = disguiseLaterWords(sql, isAnyJson)
   const capacity = sql.length * 3 + 1
   const text = module._malloc(capacity)
   let result = 0

@@ -4,4 +4,4 @@ export interface Disguised {
   readonly reveal: (text: string) => string
 }
 /** Undefined: the text has no such words. */
-export function disguiseLaterWords(sql: string): Disguised | undefined
+export function disguiseLaterWords(sql: string, isAnyJson?: boolean): Disguised | undefined

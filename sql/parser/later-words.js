@@ -15,8 +15,9 @@ const WORD = new RegExp(`^(?:${WORDS})$`, 'i')
 
 const standIn = (word) => (word.length === 4 ? `${word.slice(0, 3)}$` : word.replace('_', '$'))
 
-export function disguiseLaterWords(sql) {
-  if (!SUSPECT.test(sql)) return undefined
+/** Nor is a parameter or schema called json, or a column `format json`: where the grammar fails, `isAnyJson` is tried. */
+export function disguiseLaterWords(sql, isAnyJson = false) {
+  if (!isAnyJson && !SUSPECT.test(sql)) return undefined
   const found = new Set()
   let text = ''
   let end = 0
@@ -31,7 +32,7 @@ export function disguiseLaterWords(sql) {
     if (json !== undefined && token.text === '(') put(json.text, json.at)
     json = undefined
     if (token.kind === 'other') continue
-    if (WORD.test(token.text)) put(token.text, token.at)
+    if (WORD.test(token.text) || (isAnyJson && token.text.toLowerCase() === 'json')) put(token.text, token.at)
     else if (token.text.length === 4 && token.text.toLowerCase() === 'json') json = token
   }
   // A text that has a stand-in of its own stays as it is.

@@ -14,3 +14,15 @@ create view v as select json_scalar(id) as json_exists, system_user from system_
 select pg_get_viewdef('v');
 select "json_array", json$array from (select 1 as json_array, 2 as json$array) x;
 drop table system_user cascade;
+create table reports (id int, format json, "JSON" JSON);
+insert into reports values (1, '{"a": 1}', '[]');
+select format json, pg_typeof("JSON") from reports;
+select * from json_to_record('{"format": [1]}') x (format json);
+create function first_of(json json, format jsonb default null) returns table (id int, json_text text) language sql as 'select 1, json::text';
+select * from first_of(json => '2');
+create function shown(json jsonb) returns text language plpgsql as $$ declare copy json%type = json; begin return copy; end $$;
+select shown('3'), pg_get_function_arguments('shown'::regproc);
+create schema json;
+create domain json.word as text;
+select 'a'::json.word, 'json'::text as json;
+create table broken (format json, a int int);
