@@ -29,6 +29,8 @@ export interface Field {
   readonly type: Type
   /** The oid to report (a domain reports its base type). */
   readonly typeOid: Oid
+  /** Only a function's variables learn of it. */
+  readonly domain?: Oid
   readonly typeLength: number
   readonly typmod: number
 }

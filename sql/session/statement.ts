@@ -642,6 +642,7 @@ export function fieldOf(catalog: Catalog, column: ColumnInfo, tableOid: Oid = oi
     columnNumber,
     type: catalog.type(base),
     typeOid: base,
+    ...(domain && { domain: type }),
     typeLength: catalog.typeRow(base)?.length ?? -1,
     typmod: domain?.typmod ?? column.typmod,
   }

@@ -46,7 +46,7 @@ export function compileFunctionScan(plan: Of<'function-scan'>, env: CompileEnv):
   // Arguments are evaluated once a run.
   const once = { ...env, mode: 'once' as const }
   const sources = plan.calls.map(({ call, columns }) =>
-    isSet(call) ? compileSet(call, once, columns) : single(call, once, columns),
+    isSet(call) ? compileSet(call, once, columns, true) : single(call, once, columns),
   )
   const spreads = plan.calls.map((call) => compileSpread(call, env))
   // A user's function reads the store while it answers.
@@ -129,7 +129,7 @@ export function compileProjectSet(plan: Of<'project-set'>, env: CompileEnv): Ope
   // Constants may have ruled its sets out.
   if (!plan.targets.some((target) => some(target, isSet))) return compileProject({ ...plan, kind: 'project' }, env)
   const input = env.compilePlan(plan.input, env)
-  const { levels, targets } = setLevels(plan, env)
+  const { levels, targets } = setLevels(plan, env, true)
   const project = compileRow(targets, env)
   const batchRows = plan.targets.some((target) => goesRowByRow(target, env)) ? 1 : BATCH_ROWS
   return {

@@ -22,12 +22,17 @@ export type CompiledSet = (x: Execution) => (row: Row) => Iterable<Value>
 
 export const isSet = (e: Expression): e is Call => e.kind === 'call' && e.setReturning
 
-/** The sets a call gives, row by row of its input. A strict one with a NULL argument gives none. */
-export function compileSet(e: Call, env: ExpressionEnv, columns?: Columns): CompiledSet {
+/** The sets a call gives, row by row of its input. A strict one with a NULL argument gives none. `takesPauses`: who reads them does. */
+export function compileSet(
+  e: Call,
+  env: ExpressionEnv,
+  columns: Columns | undefined,
+  takesPauses: boolean,
+): CompiledSet {
   const site = siteOfCall(env.catalog, e)
   const args = compileRow(e.args, env)
-  // In FROM, the arguments' functions may wait, and run DDL.
-  const mayWait = columns !== undefined && e.args.some(callsUsers)
+  // In FROM, the arguments' functions may wait, and run DDL. So may what a subquery calls.
+  const mayWait = (columns !== undefined && e.args.some(callsUsers)) || (takesPauses && e.args.some(asksSubquery))
   return (x) => {
     const values = args.bind(x)
     let body: ((...args: Value[]) => Iterable<Value>) | undefined
@@ -53,6 +58,7 @@ function* afterArguments(
 }
 export const callsUsers = (e: Expression): boolean =>
   some(e, (each) => each.kind === 'call' && !isBuiltIn(each.function))
+const asksSubquery = (e: Expression): boolean => some(e, ({ kind }) => kind === 'subplan')
 const NONE: readonly Value[] = []
 
 function bindSet(
@@ -120,6 +126,7 @@ export function compileSpread(
 export function setLevels(
   plan: Of<'project-set'>,
   env: ExpressionEnv,
+  takesPauses: boolean,
 ): { levels: CompiledSet[][]; targets: readonly Expression[] } {
   const levels: CompiledSet[][] = []
   let { targets } = plan
@@ -131,7 +138,7 @@ export function setLevels(
         // Bottom up: a call whose arguments hold no set any more (those of this level are columns beyond the width).
         if (!isSet(e) || e.args.some((arg) => some(arg, (n) => isSet(n) || (n.kind === 'column' && n.index >= width))))
           return e
-        level.push(compileSet(e, env))
+        level.push(compileSet(e, env, undefined, takesPauses))
         return { kind: 'column', index: width + level.length - 1, ...typedLike(e) }
       }),
     )

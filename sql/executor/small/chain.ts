@@ -154,7 +154,7 @@ const longest = (sets: readonly (readonly Value[])[]): number =>
 
 function scanned({ calls, ordinality }: Of<'function-scan'>, env: CompileEnv): RowChain {
   const compiled = calls.map(({ call, columns }): ((x: Execution) => Open) => {
-    if (isSet(call)) return compileSet(call, env, columns)
+    if (isSet(call)) return compileSet(call, env, columns, false)
     const single = compileSingle(call, env, columns)
     return (x) => {
       const of = single(x)
@@ -180,7 +180,7 @@ function scanned({ calls, ordinality }: Of<'function-scan'>, env: CompileEnv): R
 
 /** Its input has one row at most. */
 function expanded(plan: Of<'project-set'>, input: RowChain, env: CompileEnv): RowChain {
-  const { levels, targets } = setLevels(plan, env)
+  const { levels, targets } = setLevels(plan, env, false)
   const widened: RowChain = (x, take) => {
     const opens = levels[0]!.map((open) => open(x))
     let isWhole = true

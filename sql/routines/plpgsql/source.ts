@@ -67,8 +67,8 @@ export function* openSource(
 
 export const columnsOfFields = (fields: readonly Field[]): Columns => ({
   names: fields.map(({ name }) => name),
-  types: fields.map(({ type }) => type.oid),
-  typmods: fields.map(({ typmod }) => typmod),
+  types: fields.map(({ type, domain }) => domain ?? type.oid),
+  typmods: fields.map(({ typmod, domain }) => (domain === undefined ? typmod : -1)),
 })
 
 function* given(rows: readonly Row[]): Steps {
