@@ -37,11 +37,16 @@ export function edited(text: string, edits: readonly Edit[]): string {
   let done = text.length
   for (const edit of [...distinct.values()].sort((a, b) => b.from - a.from || b.to - a.to)) {
     if (edit.to > done) continue
-    result = result.slice(0, edit.from) + edit.text + result.slice(edit.to)
+    result = apart(apart(result.slice(0, edit.from), edit.text), result.slice(edit.to))
     done = edit.from
   }
   return result
 }
+
+const WORD_PART = /[\w$\u0080-\uffff]/
+/** Only its quotes may have parted a name from the word beside it. */
+const apart = (left: string, right: string): string =>
+  WORD_PART.test(left.slice(-1)) && WORD_PART.test(right.charAt(0)) ? `${left} ${right}` : left + right
 
 /** These bind otherwise inside OPERATOR(). */
 const OWN_PRECEDENCE = new Set(['+', '-', '*', '/', '%', '^', '<', '>', '=', '<=', '>=', '<>'])

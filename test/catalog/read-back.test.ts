@@ -142,3 +142,14 @@ test('NULLIF of a row is still taken beside a record, as an earlier release stor
   await run("create function filled(x t) returns text return coalesce(nullif(x, x), row(0, 'none'::text))::text")
   expect(await run('select filled(t) from t where a = 1')).toEqual(['filled', '(0,none)'])
 })
+
+test('a kept text ends where a script needs it to', async () => {
+  await run('create table spans (a int, "end" int)')
+  await restore(
+    "E'create rule kept as on delete to public.spans do instead update public.spans set a = 1 -- for ever\\n'",
+  )
+  await restore("'create procedure public.closes() begin atomic update public.spans set a = spans.END; end -- done'")
+  expect((await run("select pg_get_ruledef(oid) from pg_rewrite where rulename = 'kept'")).at(-1)).toBe(';')
+  const procedure = await run("select pg_get_functiondef('closes'::regproc)")
+  expect(procedure.join('\n')).toContain('spans."end"')
+})

@@ -34,7 +34,7 @@ import type { RuleAction } from '../select/with.ts'
 import { checkedApart, column, itself, ownersContext, ownQuery, rewriting, unchecked } from './rule-context.ts'
 import { rowOf, withNamesakes } from './rule-rows.ts'
 import { hasRulesBeneath, movedBeneath, returnedBy, standIn, withCheckOptions, withItems } from './rules-beneath.ts'
-import { rulesOf } from './updatable.ts'
+import { rulesOf, withBaseColumns } from './updatable.ts'
 
 type Event = RuleRow['event']
 interface Change {
@@ -530,7 +530,8 @@ class Happening {
     return { ...select, fromClause: [rows, ...(select.fromClause ?? [])], ...both([select.whereClause, when]) }
   }
 
-  #insert(node: InsertStmt, when: Node | undefined): InsertStmt {
+  #insert(written: InsertStmt, when: Node | undefined): InsertStmt {
+    const node = this.#withoutDefaults(written)
     const select =
       node.selectStmt !== undefined && 'SelectStmt' in node.selectStmt ? node.selectStmt.SelectStmt : undefined
     const lists = select?.valuesLists ?? []
@@ -549,9 +550,24 @@ class Happening {
     const cols = isGiven.includes(false) ? { cols: this.#listed(node).filter((_, i) => isGiven[i]) } : {}
     return { ...node, ...cols, selectStmt: source(only.filter((_, i) => isGiven[i]).map((each) => target(each)))! }
   }
+  /** A column that is DEFAULT in each of several rows is not listed: the table may be the only one that can fill it. */
+  #withoutDefaults(node: InsertStmt): InsertStmt {
+    const select = node.selectStmt !== undefined && 'SelectStmt' in node.selectStmt ? node.selectStmt.SelectStmt : {}
+    const lists = select.valuesLists?.map((each) => ('List' in each ? (each.List.items ?? []) : [])) ?? []
+    const isGiven = lists[0]?.map((_, i) => lists.some((list) => !('SetToDefault' in (list[i] ?? {})))) ?? []
+    const isPlain = lists.every((list) => list.length === isGiven.length && list.every((each) => !starOf(each)))
+    const listed = this.#listed(node)
+    const fits = node.cols === undefined ? isGiven.length <= listed.length : isGiven.length === listed.length
+    if (lists.length < 2 || !isPlain || !fits || !isGiven.includes(true) || !isGiven.includes(false)) return node
+    const given = (items: Node[]): Node[] => items.filter((_, i) => isGiven[i])
+    const valuesLists = lists.map((list): Node => ({ List: { items: given(list) } }))
+    return { ...node, cols: given(listed), selectStmt: { SelectStmt: { ...select, valuesLists } } }
+  }
   /** In a subquery a literal would become a text; as INSERT's own it has its column's type. */
   #withTypedLiterals(node: InsertStmt, select: SelectStmt): SelectStmt {
-    const row = findRelation(this.#b, node.relation!.schemaname, node.relation!.relname!)
+    const named = findRelation(this.#b, node.relation!.schemaname, node.relation!.relname!)
+    const query = named?.view !== undefined && 'query' in named.view ? named.view.query : undefined
+    const row = named && query ? withBaseColumns(this.#b, named, query, 'insert') : named
     const listed = this.#listed(node).map((each): ResTarget => ('ResTarget' in each ? each.ResTarget : {}))
     const columnAt = (i: number): ColumnRow | undefined =>
       row?.columns.find(

@@ -8,6 +8,7 @@ import { withPresentColumns } from '../descriptors/stored-query.ts'
 import { type NameScope, quoteIdentifier } from '../names.ts'
 import { printExpression } from './deparse-expression.ts'
 import { printQuery } from './deparse-query.ts'
+import { forScript } from './kept-text.ts'
 import { Printer, type PrintOptions } from './printer.ts'
 
 /** Whether the body is written after the standard. */
@@ -20,7 +21,8 @@ export const isPrintable = (query: Query): boolean =>
 
 /** The body as it reads now; names are qualified as the scope's search path needs. */
 export function bodyText(scope: NameScope, row: FunctionRow): string {
-  if (row.statements?.every(isPrintable) !== true) return isStandard(row) ? row.body!.replace(/;$/, '') : row.body!
+  if (row.statements?.every(isPrintable) !== true)
+    return isStandard(row) ? forScript(row.body!.replace(/;$/, '')) : row.body!
   const queries = row.statements.map((query) => withPresentColumns(scope.catalog, query))
   return standardText(scope, queries, row)
 }

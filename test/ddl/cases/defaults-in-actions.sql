@@ -1,0 +1,13 @@
+create table b (id int, k text default 'filled');
+create view v as table b;
+create view above as table v;
+create table numbered (id int generated always as identity, a int, twice int generated always as (a * 2) stored);
+create table go (z int);
+create rule to_view as on insert to go do also insert into above values (new.z, default), (new.z + 1, 'x');
+create rule to_numbered as on insert to go do also insert into numbered values (default, new.z, default), (default, default, default);
+insert into go values (1);
+select * from b order by 1;
+select * from numbered order by 1;
+create rule tight as on update to go do also insert into"b"values(9);
+update go set z = 2;
+select * from b order by 1;
