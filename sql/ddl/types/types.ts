@@ -8,7 +8,7 @@ import type { RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { refuseRestricted } from '../../catalog/privileges/privileges.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
-import { creationNamespace, lockName, qualifiedName, roleOf } from '../context.ts'
+import { creationNamespace, lockName, qualifiedName, roleOf, warning } from '../context.ts'
 import { arrayTypeName } from '../names.ts'
 import { owned } from '../privileges/owned-rows.ts'
 
@@ -31,10 +31,17 @@ const plain = (base: Base): Omit<TypeRow, 'kind' | 'category' | 'array'> => ({
   collation: oid(0),
 })
 
+/** PostgreSQL has them only by an extension, so a script may well have its own. */
+const VECTOR_TYPES = ['vector', 'halfvec', 'sparsevec']
+
 /** Frees the name: an array type made by the system gets another, a shell gives way; 42710 when a real type has it. */
 export function freeTypeName(ddl: Ddl, namespace: Oid, name: string, forRelation: boolean): void {
   // It would hide a type of that name from whoever has asked for the operation.
   if (namespace === ddl.session.tempNamespace) refuseRestricted(ddl.session, 'create a type in a temporary schema')
+  if (!forRelation && VECTOR_TYPES.includes(name))
+    warning(ddl, '01000', `the built-in type "${name}" hides this one`, {
+      hint: 'Write its schema wherever you use it.',
+    })
   const taken = ddl.editor.typeByName(namespace, name)
   if (taken === undefined) return
   if (taken.isShell === true && taken.owner === roleOf(ddl)) {
