@@ -221,6 +221,9 @@ function statementOf(text: string): Node {
   return node
 }
 
+/** PostgreSQL's dump writes one of no type as `NULL::unknown`. */
+const isLiteral = (node: Node): boolean => 'A_Const' in node || ('TypeCast' in node && 'A_Const' in node.TypeCast.arg!)
+
 /** A condition is printed and read again, and must not come to call a later overload. Actions are rewritten when one is made. */
 function functionsOf({ when, uses }: RuleRow): ReadonlySet<Oid> | undefined {
   return when && new Set([...functionsIn(when), ...uses.map(({ object }) => object)])
@@ -579,9 +582,9 @@ class Happening {
     const targetList = given.map(({ val, name }, i) => {
       const to = columnAt(i)
       const isPlaced = to !== undefined && (firstStar < 0 || i < firstStar)
-      if (!isPlaced || !('A_Const' in val!)) return select.targetList![i]!
+      if (!isPlaced || !isLiteral(val!)) return select.targetList![i]!
       const typed = itself((b, scope) => {
-        const e = bindExpression(b, scope, val)
+        const e = bindExpression(b, scope, val!)
         return e.type === OID.unknown ? this.#assign(b, scope, to, val) : e
       })
       return target(typed, name)

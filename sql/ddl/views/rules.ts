@@ -10,7 +10,6 @@ import { bind, bindRuleCondition } from '../../binder/binder.ts'
 import type { RelationRow, RuleRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import { parse } from '../../parser/parser.ts'
-import { tokensOf } from '../../parser/tokens.js'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import {
   binder,
@@ -24,6 +23,7 @@ import {
 } from '../context.ts'
 import { actionWithSchemas, usesOfRule } from '../kept-texts.ts'
 import { requireUsageIn } from '../privileges/type-usage.ts'
+import { wordsOf } from '../text-edits.ts'
 
 const EVENTS: Readonly<Record<string, RuleRow['event']>> = {
   CMD_INSERT: 'insert',
@@ -135,31 +135,24 @@ async function actionsOf(ddl: Ddl, table: RelationRow, node: RuleStmt): Promise<
 
 /** What stands after DO, ALSO or INSTEAD, taken apart at its semicolons. */
 function writtenActions(sql: string): string[] {
-  const tokens = [...tokensOf(sql)].filter(({ text }) => text.trim() !== '')
+  const words = wordsOf(sql)
   let depth = 0
-  let first = tokens.findIndex((token) => {
-    if (token.text === '(') depth++
-    if (token.text === ')') depth--
-    return depth === 0 && token.kind === 'word' && token.text.toLowerCase() === 'do'
-  })
-  first++
-  if (['also', 'instead'].includes(tokens[first]?.text.toLowerCase() ?? '')) first++
-  const isList = tokens[first]?.text === '('
-  if (isList) first++
-  const texts: string[] = []
-  let from = tokens[first]?.at ?? sql.length
-  depth = 0
-  for (const token of tokens.slice(first)) {
-    if (token.text === '(') depth++
-    if (token.text === ')') depth--
-    const ends = (depth === 0 && token.text === ';') || (isList && depth < 0)
-    if (!ends) continue
-    texts.push(sql.slice(from, token.at))
-    from = token.at + 1
-    if (depth < 0) return texts.map((text) => text.trim()).filter((text) => text !== '')
-  }
-  texts.push(sql.slice(from))
-  return texts.map((text) => text.trim()).filter((text) => text !== '')
+  const tokens = words.map((token) => ({
+    ...token,
+    depth: token.text === '(' ? depth++ : token.text === ')' ? --depth : depth,
+  }))
+  let first =
+    1 + tokens.findIndex(({ text, depth }, i) => depth === 0 && /^do$/i.test(text) && tokens[i - 1]?.text !== '.')
+  if (/^(also|instead)$/i.test(tokens[first]!.text)) first++
+  const all = tokens.slice(first).filter(({ text, depth }) => depth > 0 || text !== ';')
+  // Not so `(SELECT 1) UNION (SELECT 2)`.
+  const isList = all[0]!.text === '(' && all.slice(1, -1).every(({ depth }) => depth > 0) && all.at(-1)!.text === ')'
+  const inside = isList ? all.slice(1) : all
+  const ends = inside.filter(({ text, depth }) => text === ';' || (isList && depth === 0)).map(({ at }) => at)
+  if (!isList) ends.push(tokens.slice(first).find(({ text }) => text === ';')?.at ?? sql.length)
+  return ends
+    .map((end, i) => sql.slice(i === 0 ? inside[0]!.at : ends[i - 1]! + 1, end).trim())
+    .filter((text) => text !== '')
 }
 
 // ── ALTER and DROP ─────────────────────────────────────────────────────────────────────────────────────────────

@@ -301,7 +301,7 @@ export function compileCursorLoop(
 }
 
 /** Where the body could name the cursor, it has to be one: WHERE CURRENT OF, FETCH. */
-const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b/i
+const CURSOR_USES = /\b(?:current\s+of|fetch|move|close)\b|\bcurrent\s*(?:\/\*|--)/i
 /** What may be the arguments of calls: a function could fetch from a cursor among them. */
 const ARGUMENTS = /(?:[(,]|=>|:=)\s*"?([\p{L}\p{N}_$]+)"?\s*(?=[,)])/gu
 
