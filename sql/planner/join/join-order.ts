@@ -111,7 +111,7 @@ export function poolOf(
       return {
         ...member,
         bit: 1 << i,
-        neededBits: bitsOf(member.needs) | bitsOf(effectsAhead(c, member, members, conditions)),
+        neededBits: bitsOf(member.needs) | bitsOf(pairedWriter(c, member, members, conditions)?.relations ?? new Set()),
         paths: (more, reachable, slots) =>
           member.paths(more.length === 0 ? mine : [...mine, ...more], reachable, slots),
         inner: new Map(),
@@ -128,27 +128,27 @@ export function poolOf(
  *
  *     FROM batches b, unnest(b.tasks) WITH ORDINALITY t, send(b.messages) WITH ORDINALITY s WHERE t.ordinality = s.ordinality
  *
- * Gives the relations that come before such a list for this reason. One with other conditions may spare the write, and keeps its place.
+ * Gives the member that comes before such a list for this reason. A list with other conditions may spare the write, and has none.
  */
-function effectsAhead(
+export function pairedWriter(
   c: JoinContext,
   list: Member,
   members: readonly Member[],
   conditions: readonly Expression[],
-): ReadonlySet<number> {
+): Member | undefined {
   const hasEffects = ({ relations }: Member) => hasLateralEffects(c.level.shared.catalog, c.relations, relations)
-  if (list.needs.size === 0 || list.relations.values().some((at) => c.relations[at]!.kind !== 'function')) return NONE
-  const asked = conditions.map((e) => relationsIn(e)).filter((read) => !read.isDisjointFrom(list.relations))
-  const writer = members.find(
+  if (list.needs.size === 0 || [...list.relations].some((at) => c.relations[at]!.kind !== 'function')) return undefined
+  const reads = (e: Expression, { relations }: Member): boolean => [...relationsIn(e)].some((at) => relations.has(at))
+  const asked = conditions.filter((e) => reads(e, list))
+  if (asked.length === 0 || hasEffects(list)) return undefined
+  return members.find(
     (member) =>
       member !== list &&
-      member.needs.isSubsetOf(list.needs) &&
-      asked.every((read) => !read.isDisjointFrom(member.relations)) &&
+      [...member.needs].every((at) => list.needs.has(at)) &&
+      asked.every((e) => reads(e, member)) &&
       hasEffects(member),
   )
-  return writer === undefined || asked.length === 0 || hasEffects(list) ? NONE : writer.relations
 }
-const NONE: ReadonlySet<number> = new Set()
 
 /** The conditions that can be asked first when a member joins these others. */
 function conditionsBetween(pool: Pool, path: Path, outer: number, bit: number): Expression[] {

@@ -26,7 +26,7 @@ import { isRepeatable } from '../repeatable.ts'
 import { isAnswerForRow } from '../subqueries/answers.ts'
 import { fromAlternatives, withDerived } from './derived.ts'
 import { acrossEqualities, ofMergedColumns } from './equalities.ts'
-import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, poolOf } from './join-order.ts'
+import { connectedFirst, orderedPaths, POOL_MEMBERS_MAX, pairedWriter, poolOf } from './join-order.ts'
 import {
   cheapest,
   filtered,
@@ -433,14 +433,31 @@ function sideMember(
   }
 }
 
+/** A list and the writer that it is paired with become one member, in which they can be joined by a hash table. */
+function withPairs(c: JoinContext, members: readonly Member[], conditions: readonly Expression[]): readonly Member[] {
+  for (const list of members.length > 2 ? members : []) {
+    const writer = pairedWriter(c, list, members, conditions)
+    if (writer === undefined || writer.needs.size < list.needs.size) continue
+    const pair: Member = {
+      relations: union(writer.relations, list.relations),
+      needs: list.needs,
+      lookups: 'costly',
+      paths: remembering((asked, available, slotOf) => joinPool(c, [writer, list], asked, [], available, slotOf)),
+    }
+    return members.flatMap((member) => (member === writer ? pair : member === list ? [] : member))
+  }
+  return members
+}
+
 function joinPool(
   c: JoinContext,
-  pooled: readonly Member[],
+  apart: readonly Member[],
   given: readonly Expression[],
   semis: readonly SemiInner[],
   available: ReadonlySet<number> = NONE,
   slotOf: (e: Expression) => Expression = noSlots,
 ): Path[] {
+  const pooled = withPairs(c, apart, given)
   const reach = new Set([...available, ...pooled.flatMap(({ relations }) => [...relations])])
   // It would be left out without a word.
   invariant(

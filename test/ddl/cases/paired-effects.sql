@@ -13,3 +13,7 @@ select count(*) from t, unnest(l) a, one(id) b where a>4; select cnt();
 select count(*) from t, unnest(l) a, lateral (select one(id)) b(z) where z>0; select cnt();
 select count(*) from t, jsonb_array_elements(to_jsonb(l)) a, send(l) b; select cnt();
 select count(*) from t, (values(1),(2)) v, one(id) b; select cnt();
+truncate t;
+insert into t select 1, array(select generate_series(1, 10000));
+select count(*) from t, unnest(l) with ordinality a(x, o), send(l) with ordinality b(y, o) where a.o = b.o;
+select cnt();
