@@ -15,10 +15,11 @@ import type { Catalog } from '../../catalog/catalog.ts'
 import { carriedRow } from '../../catalog/types/carried.ts'
 import { modifies } from '../../executor/effects.ts'
 import { runPlan } from '../../executor/executor.ts'
-import { OwnWork, Pause, type RowBatch } from '../../executor/operator.ts'
+import { OwnWork, Pause, type RowBatch, SLICE_OVER } from '../../executor/operator.ts'
 import { cannotWait, Suspend, unlessSuspend } from '../../executor/suspend.ts'
 import { parse } from '../../parser/parser.ts'
 import type { Backend } from '../../session/backend.ts'
+import { crowded } from '../../session/scheduler.ts'
 import type { Field } from '../../session/session.ts'
 import { toSqlError } from '../../session/sqlstate-of.ts'
 import {
@@ -388,6 +389,8 @@ export function* utilityRows(
       session.runner.runInside({ ...utility, transitions: frame.transitions }, parameters, sink),
     )
     tag = running instanceof Promise ? yield* ownWork(session, running) : running
+    // It has a fresh slice now, though it may have waited for nothing: a loop of DDL would never let others in.
+    if (running instanceof Promise && crowded()) yield SLICE_OVER
   } catch (thrown) {
     throw fragment === undefined ? toSqlError(thrown) : inQuery(toSqlError(thrown), fragment)
   } finally {
