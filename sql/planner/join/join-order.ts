@@ -128,7 +128,8 @@ export function poolOf(
  *
  *     FROM batches b, unnest(b.tasks) WITH ORDINALITY t, send(b.messages) WITH ORDINALITY s WHERE t.ordinality = s.ordinality
  *
- * Gives the member that comes before such a list for this reason. A list with other conditions may spare the write, and has none.
+ * Gives the member that comes before such a list for this reason. An empty list spares no write then, as in PostgreSQL's
+ * merge join. So it is only for lists that are paired by their places, and have no conditions of their own.
  */
 export function pairedWriter(
   c: JoinContext,
@@ -146,8 +147,18 @@ export function pairedWriter(
       member !== list &&
       [...member.needs].every((at) => list.needs.has(at)) &&
       asked.every((e) => reads(e, member)) &&
+      asked.some((e) => pairsByPlace(c, e)) &&
       hasEffects(member),
   )
+}
+
+function pairsByPlace({ level, relations }: JoinContext, e: Expression): boolean {
+  const isPlace = (side: Expression): boolean => {
+    if (side.kind !== 'var' || side.level !== 0) return false
+    const relation = relations[side.relation]!
+    return relation.kind === 'function' && relation.ordinality && side.column === relation.columns.length
+  }
+  return e.kind === 'call' && level.shared.catalog.function(e.function)?.source === 'int8eq' && e.args.every(isPlace)
 }
 
 /** The conditions that can be asked first when a member joins these others. */

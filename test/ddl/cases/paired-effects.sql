@@ -17,3 +17,8 @@ truncate t;
 insert into t select 1, array(select generate_series(1, 10000));
 select count(*) from t, unnest(l) with ordinality a(x, o), send(l) with ordinality b(y, o) where a.o = b.o;
 select cnt();
+truncate t;
+insert into t values (1, '{1}'), (2, '{}'), (3, null);
+create function taken(i int) returns setof int language plpgsql as 'begin return query insert into log(x) values (i) returning x; end';
+select id from t, unnest(l) a, taken(id) b where a = b;
+select cnt();
