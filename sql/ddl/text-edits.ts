@@ -8,9 +8,9 @@ import type { MeantColumn, Mention, Sense } from '../binder/binder.ts'
 import type { Catalog, FunctionRow } from '../catalog/catalog.ts'
 import { quoteIdentifier, quoteQualified } from '../catalog/names.ts'
 import { parameterNames } from '../catalog/print/routine-text.ts'
-import { type Token, tokensOf } from '../parser/tokens.js'
 import { SqlError } from '../types/error.ts'
 import { foldName } from '../types/text/string-types.ts'
+import { type Token, tokensOf } from '../types/text/tokens.js'
 
 export interface Name {
   readonly schema: string | undefined

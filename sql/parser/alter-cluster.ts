@@ -8,7 +8,7 @@
  */
 import { sqlError } from '../types/error.ts'
 import { foldName } from '../types/text/string-types.ts'
-import { type Token, tokensOf } from './tokens.js'
+import { type Token, tokensOf } from '../types/text/tokens.js'
 
 const HINT = `There are ALTER CLUSTER ADD REPLICA 'url' [TOKEN 'token'], DROP REPLICA name, and SET consistency = cp | ap [, quorum = all | majority].`
 

@@ -4,7 +4,7 @@
  */
 import { findJunk } from './junk.js'
 import { disguiseLaterWords } from './later-words.js'
-import { tokensOf } from './tokens.js'
+import { tokensOf } from '../types/text/tokens.js'
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder()

@@ -5,7 +5,7 @@
  *     select 1_000      trailing junk after numeric literal at or near "1_000"
  *     select $1a        trailing junk after parameter at or near "$1a"
  */
-import { tokensOf } from './tokens.js'
+import { tokensOf } from '../types/text/tokens.js'
 
 /** What must be in a text before it is read by tokens: most statements stop here. */
 const SUSPECT = /\d_\d|0[xXoObB]|\$\d+[A-Za-z_\u0080-\uffff]/

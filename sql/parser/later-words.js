@@ -5,7 +5,7 @@
  *
  *     create table system_user (…)  ──►  create table system$user (…)  ──►  { relname: 'system_user' }
  */
-import { tokensOf } from './tokens.js'
+import { tokensOf } from '../types/text/tokens.js'
 
 const WORDS =
   'system_user|merge_action|json_(?:array|arrayagg|exists|object|objectagg|query|scalar|serialize|table|value)'

@@ -1,6 +1,6 @@
 /** Names of more than 63 bytes: the grammar cuts them, and whoever wrote them is told so each time they are read. */
 import { coerceName, foldName } from '../types/text/string-types.ts'
-import { tokensOf } from './tokens.js'
+import { tokensOf } from '../types/text/tokens.js'
 
 /** Longer texts are loads: what they name has been named before. */
 const TEXT_MAX = 100_000

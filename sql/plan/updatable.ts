@@ -1,5 +1,5 @@
 /** Which queries show one table's rows as they are, so that a change of their view can be made to that table. */
-import type { Catalog } from '../catalog/catalog.ts'
+import type { Oid } from '../../storage/keys/brand.ts'
 import type { Query, Relation } from './query.ts'
 
 /** Why a view's rows cannot be changed, in PostgreSQL's words; undefined: they can. */
@@ -25,7 +25,10 @@ export function notUpdatable(query: Query): string | undefined {
 const NO_SINGLE_TABLE = 'Views that do not select from a single table or view are not automatically updatable.'
 
 /** The same of a view over a materialized view or a sequence, which a query reads as it does a table. */
-export function notOverTable(catalog: Pick<Catalog, 'relation'>, query: Query): string | undefined {
+export function notOverTable(
+  catalog: { relation(oid: Oid): { readonly kind: string } | undefined },
+  query: Query,
+): string | undefined {
   const base = baseOf(query)?.relation
   const kind = base?.kind === 'table' ? catalog.relation(base.oid)?.kind : undefined
   return kind === 'm' || kind === 'S' ? NO_SINGLE_TABLE : undefined

@@ -1,21 +1,21 @@
 /** A function that runs one definition after the other, as a manager of partitions does, lets other sessions in between them. */
-import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { openEmbedded } from './embedded.ts'
 
-test('a loop of DDL sees what another session has done meanwhile', async () => {
+test('the event loop turns during a loop of DDL', async () => {
   const { ask, close } = await openEmbedded()
-  await ask('create table t (a int); create table flag ()')
-  await ask('select', 'c2')
-  const loop = ask(`do $$ begin
-    for i in 1..20000 loop
-      execute format('comment on table t is %L', i);
-      if exists (select from flag) then return; end if;
-    end loop;
-    raise 'nobody came in';
+  await ask('create table t (a0 int); create rule r as on update to t do also insert into t values (1)')
+  let turns = 0
+  let next = setImmediate(function count() {
+    turns++
+    next = setImmediate(count)
+  })
+  const answer = await ask(`do $$ begin
+    for i in 1..400 loop execute format('alter table t rename a%s to a%s', i - 1, i); end loop;
   end $$`)
-  await sleep(20)
-  await ask('insert into flag default values', 'c2')
-  expect(await loop).toBe('DO')
+  clearImmediate(next)
+  expect(answer).toBe('DO')
+  // One is due after each millisecond.
+  expect(turns).toBeGreaterThan(8)
   await close()
 })

@@ -2,7 +2,7 @@
  * A statement that is kept as it was written, made fit for a script. psql has to find its end: a semicolon must not land in a
  * comment, and a column called `end` must not close a BEGIN ATOMIC.
  */
-import { tokensOf } from '../../parser/tokens.js'
+import { tokensOf } from '../../types/text/tokens.js'
 
 const NESTING = /^(?:begin|case|end)$/i
 

@@ -31,7 +31,6 @@ import { isPrintable } from '../../catalog/print/routine-text.ts'
 import { mayUseSchema, requireLanguage, schemaDenied } from '../../catalog/privileges/privileges.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
-import { tokensOf } from '../../parser/tokens.js'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { checkPlpgsql } from '../../routines/plpgsql/check.ts'
@@ -47,6 +46,7 @@ import { bindContext, fieldOf, isQueryNode, routineNamesOf, type Statement } fro
 import { define } from '../../session/utility.ts'
 import { notSupported, SqlError, sqlError } from '../../types/error.ts'
 import { OID } from '../../types/oids.ts'
+import { tokensOf } from '../../types/text/tokens.js'
 import { RecordValue } from '../../types/value.ts'
 import {
   binder,

@@ -2,8 +2,8 @@
 import type { Node } from '@pgsql/types'
 import { findType, namesOf, typeName } from '../../binder/binder.ts'
 import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
-import { tokensOf } from '../../parser/tokens.js'
 import { sqlError } from '../../types/error.ts'
+import { tokensOf } from '../../types/text/tokens.js'
 import {
   binder,
   type Ddl,

@@ -1,6 +1,6 @@
 /**
- * SQL text cut into tokens, as far as it takes to tell what stands outside of strings, quoted names and comments. libpg-query
- * holds the grammar of a later version than 15; what the two read differently is looked for here before it is asked.
+ * SQL text cut into tokens, as far as it takes to tell what stands outside of strings, quoted names and comments. Plain JavaScript:
+ * the parser's thread runs it as it is, to look for what its grammar, a later version's, would read otherwise than 15.
  */
 
 const IDENTIFIER = '[A-Za-z_\\u0080-\\uffff][\\w$\\u0080-\\uffff]*'
