@@ -68,17 +68,6 @@ test('a write that has not been sent yet waits for the next primary', { timeout:
   for (const error of errors) expect(await error).toContain('too few nodes are there to elect another one')
 })
 
-test('nodes that have not stood for election yet are not missed', { timeout: LIMIT_MS }, async () => {
-  const { start, primary, replica } = await startPair('primary')
-  const nodes = [primary, replica, await start('c', '--mode', 'replica', ...following(primary))]
-  await untilAnswer(primary, 'select count(*)::int from alopex_nodes where votes', [[3]])
-  for (const node of nodes) process.kill(node.pid, 'SIGSTOP')
-  await Promise.all(nodes.map((node) => node.kill()))
-  await Promise.all(nodes.map((node) => node.start()))
-  const outcome = await ask(replica, 'insert into t values (1) returning n').catch(({ message }) => message)
-  expect(outcome).toEqual([[1]])
-})
-
 const WAITING = 'insert into t select 1 from pg_advisory_xact_lock(1)'
 
 test.each([

@@ -1,4 +1,4 @@
-/** A former primary has time for its last words, however briefly it has led. */
+/** A former primary has time for its last words, however briefly it has led; nodes without one have time to elect it. */
 import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -42,4 +42,28 @@ test('the connection that sessions share outlasts a term between two looks', asy
   clock.mockReturnValue(6000)
   lines.endDead()
   await expect.poll(() => socket.destroyed).toBe(true)
+})
+
+test.each([
+  { isConnected: false, refusedAt: 3000 },
+  { isConnected: true, refusedAt: 9000 },
+])('silent nodes are missed after $refusedAt ms, if connected is $isConnected', async ({ isConnected, refusedAt }) => {
+  let now = -1000
+  const clock = vi.spyOn(performance, 'now').mockImplementation(() => now)
+  onTestFinished(() => clock.mockRestore())
+  const roster = {
+    // Asked once in each round of the wait.
+    get group() {
+      now += 1000
+      return {}
+    },
+    agreement: {},
+    contacts: () => new Map(),
+    canElect: false,
+    isThere: () => false,
+    wouldElect: (votes: (node: number) => boolean) => votes(2),
+  }
+  const lines = new Lines({ roster, reaches: () => isConnected, clusterTimeoutMs: () => 60_000 } as never)
+  await expect(lines.toPrimary({} as never)).rejects.toThrow('too few nodes are there')
+  expect(now + 1000).toBe(refusedAt)
 })
