@@ -410,7 +410,7 @@ export class Membership {
     const target = name === undefined ? this.successorAmong(replicas.filter(isReady)) : this.#roster.named(name)
     if (this.#options.isReplica()) throw sqlError('25006', 'only the primary hands over')
     if (target === this.#roster.self) throw sqlError('55000', `"${name}" is the primary already`)
-    if (target !== undefined && this.#roster.contacts().get(target)?.isForReads === true)
+    if (target !== undefined && !replicas.includes(target) && this.#roster.contacts().get(target)?.isForReads === true)
       throw sqlError('55000', `"${name}" cannot take over`, { detail: 'It is a read replica, which never leads.' })
     if (target !== undefined) this.#asked = [...this.#asked.filter((node) => node !== target), target]
     if (target === undefined || !replicas.includes(target) || !isReady(target))
