@@ -141,6 +141,8 @@ test('checks follow a change of type while their operator is off the path', asyn
 test('NULLIF of a row is still taken beside a record, as an earlier release stored it', async () => {
   await run("create function filled(x t) returns text return coalesce(nullif(x, x), row(0, 'none'::text))::text")
   expect(await run('select filled(t) from t where a = 1')).toEqual(['filled', '(0,none)'])
+  const united = "select nullif(t, t) from t union all select row(0, 'none'::text)"
+  expect(await run(`select count(r::text) from (${united}) u (r)`)).toEqual(['count', '1'])
 })
 
 test('a kept text ends where a script needs it to', async () => {

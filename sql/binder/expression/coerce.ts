@@ -505,11 +505,13 @@ export function selectCommonType(
   return chosen === OID.unknown ? OID.text : chosen
 }
 
-/** The same of bound expressions: an error points at the one that does not fit. */
+/** NULLIF of a named row was a record once, and stored bodies have it beside other records. */
+export const typeBesideRecords = (e: Expression): Oid => (e.kind === 'nullif' ? e.left.type : e.type)
+
+/** The common type of bound expressions: an error points at the one that does not fit. */
 export function commonTypeOf(b: BindContext, list: readonly Expression[], construct: string): Oid {
-  // NULLIF of a named row was a record once, and stored bodies have it beside other records.
   const hasRecords = list.some((e) => e.type === OID.record)
-  const types = list.map((e) => (hasRecords && e.kind === 'nullif' ? e.left.type : e.type))
+  const types = list.map((e) => (hasRecords ? typeBesideRecords(e) : e.type))
   return selectCommonType(b, types, construct, (i) => placeOf(list[i]!))
 }
 

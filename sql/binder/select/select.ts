@@ -35,6 +35,7 @@ import {
   commonTypmod,
   selectCommonType,
   settleUnknown,
+  typeBesideRecords,
 } from '../expression/coerce.ts'
 import { checkQueryCollations, disputeOf } from '../expression/collations.ts'
 import { bindExpression } from '../expression/expression.ts'
@@ -646,7 +647,11 @@ function bindSetTree(b: BindContext, scope: Scope, node: SelectStmt, top: boolea
     throw errorAt(b, '42601', `each ${word} query must have the same number of columns`, columnPlace(scope, right, 0))
   const columns = l.map((column, i): ColumnInfo => {
     const other = r[i]!
-    const type = selectCommonType(b, [column.type, other.type], word, () => columnPlace(scope, right, i))
+    const hasRecords = column.type === OID.record || other.type === OID.record
+    const types = hasRecords
+      ? [left, right].map((side) => typeBesideRecords(sideColumn(scope, side, i)))
+      : [column.type, other.type]
+    const type = selectCommonType(b, types, word, () => columnPlace(scope, right, i))
     settleLeafColumn(b, scope, left, i, type)
     settleLeafColumn(b, scope, right, i, type)
     const sides = [sideColumn(scope, left, i), sideColumn(scope, right, i)]
