@@ -53,7 +53,7 @@ import {
   replicasOf,
   runsAhead,
 } from './members/policy.ts'
-import { freePortApartFrom } from './members/port.ts'
+import { reservePort } from './members/port.ts'
 import { Promotions } from './members/promotion.ts'
 import { type Card, firstPidOf, Roster } from './members/roster.ts'
 import type { NodeOptions, NodeState } from './options.ts'
@@ -293,7 +293,8 @@ export class Node implements Cluster {
     const wanted = clusterPort ?? this.#state.identity.port
     try {
       const host = network?.listen
-      const port = await this.#mesh.listen({ host, port: wanted || (await freePortApartFrom(clientPorts, host)) })
+      using reserved = reservePort(wanted, clientPorts, host)
+      const port = await this.#mesh.listen({ host, port: reserved.port })
       this.#state.identity = {
         ...this.#state.identity,
         port,

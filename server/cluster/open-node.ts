@@ -11,7 +11,7 @@ import type { Engine } from '../../storage/engine/engine.ts'
 import { syncPath } from '../../storage/engine/sync-path.ts'
 import { ConfigError } from '../config/config.ts'
 import { type Identity, readIdentity } from './members/identity.ts'
-import { freePortApartFrom } from './members/port.ts'
+import { reservePort } from './members/port.ts'
 import { Node } from './node.ts'
 import type { NodeOptions } from './options.ts'
 import type { Running } from './serving.ts'
@@ -68,10 +68,11 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   let identity = isClusterFolder(folder) ? readIdentity(folder) : undefined
   const isNew = identity === undefined
   let joined: Joined | undefined
+  using held = new DisposableStack()
   if (identity === undefined && primary !== undefined) {
     if (existsSync(folder) && readdirSync(folder).some((entry) => entry !== 'lost+found'))
       throw new ConfigError(`${folder} holds something else: a new replica wants an empty folder`)
-    const port = options.clusterPort ?? (await freePortApartFrom(options.clientPorts))
+    const { port } = held.use(reservePort(options.clusterPort, options.clientPorts, options.network?.listen))
     const newcomer = { ...newcomerOf(options, name), port, takesSystem: true as const }
     try {
       joined = await joinCluster(primary, newcomer, folder, token ?? options.keys)

@@ -1,11 +1,13 @@
 /** Nodes that come back to a cluster which has gone on without them. */
 
+import { once } from 'node:events'
 import { cpSync, existsSync, readdirSync } from 'node:fs'
+import { connect as dial } from 'node:net'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../replication/transport/version.ts'
-import { freePortApartFrom } from '../../server/cluster/members/port.ts'
+import { checkFree, reservePort } from '../../server/cluster/members/port.ts'
 import { ASIDE } from '../../server/cluster/store/pieces.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
@@ -127,9 +129,21 @@ test('a session that wrote a while ago reads on when there is no primary', { tim
   expect((await session.query('table t')).rows).toEqual([{ n: 1 }])
 })
 
-test("a node keeps none of its clients' ports for the other nodes", async () => {
+test("a node keeps none of its clients' ports for the other nodes", () => {
   const all = [...Array(65_536).keys()]
   const half = all.filter((port) => port % 4 < 2)
-  for (let i = 0; i < 20; i++) expect((await freePortApartFrom(half)) % 4).toBeGreaterThan(1)
-  await expect(freePortApartFrom(all)).rejects.toThrow('--cluster-port')
+  for (let i = 0; i < 20; i++) {
+    using reserved = reservePort(undefined, half)
+    expect(reserved.port % 4).toBeGreaterThan(1)
+  }
+  expect(() => reservePort(undefined, all)).toThrow('--cluster-port')
+})
+
+test('the kernel gives a reserved port to nobody else, nobody gets in there, and the node can listen on it', async () => {
+  using held = new DisposableStack()
+  // Of some 7,000 ports, 500 random ones are all different once in fifty million times.
+  const ports = Array.from({ length: 500 }, () => held.use(reservePort(undefined, [])).port)
+  expect(new Set(ports).size).toBe(ports.length)
+  await expect(once(dial(ports[0]!, '127.0.0.1'), 'connect')).rejects.toMatchObject({ code: 'ECONNREFUSED' })
+  await expect(checkFree(ports[0]!)).resolves.toBeUndefined()
 })

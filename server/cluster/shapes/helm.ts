@@ -15,7 +15,7 @@ import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../members/contact.ts'
 import { Entrance } from '../members/entrance.ts'
 import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../members/identity.ts'
-import { freePort } from '../members/port.ts'
+import { checkFree, reservePort } from '../members/port.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import { credentialsOf, Node } from '../node.ts'
 import { newcomerOf } from '../open-node.ts'
@@ -337,7 +337,6 @@ export class Helm {
     const signal = known === undefined ? delayed(this.#closing.signal, WELCOME_MS) : this.#closing.signal
     // Nobody has chosen its name, and machines that were made from one image have the same.
     const name = known?.name ?? (this.#steering.options.isNamed ? options.name : randomBytes(4).toString('hex'))
-    const newcomer = { ...newcomerOf(options, name), port: known?.port ?? options.clusterPort }
     let refusal: Error | undefined
     let blocks = 0
     // A server that runs does not end over a primary that is silent. Only its caller gives up, and is told what goes on.
@@ -351,10 +350,13 @@ export class Helm {
       return !this.isClosed
     }
     const open = async (): Promise<Shape> => {
+      using held = new DisposableStack()
       try {
         check()
+        const { port } = held.use(reservePort(known?.port ?? options.clusterPort, options.clientPorts, network?.listen))
         // Once it is a member, there is no way back.
-        if (newcomer.port !== undefined) await freePort(newcomer.port, network?.listen)
+        await checkFree(port, network?.listen)
+        const newcomer = { ...newcomerOf(options, name), port }
         blocks = (await joinCluster(options.primary, newcomer, folder, token, transfer !== undefined, signal)).blocks!
       } catch (error) {
         refusal = isUnfinished(folder) ? undefined : (error as Error)
@@ -381,7 +383,7 @@ export class Helm {
     await Promise.race([changed, givenUp])
     if (this.isClosed) throw sqlError('57P03', 'the database system is shutting down')
     if (refusal !== undefined) throw refusal instanceof SqlError ? refusal : sqlError('55000', refusal.message)
-    return { replica_agent_id: newcomer.name, blocks_pushed: blocks }
+    return { replica_agent_id: name, blocks_pushed: blocks }
   }
 
   // ── Parting ────────────────────────────────────────────────────────────────────────────────────────────────────

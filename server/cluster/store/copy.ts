@@ -36,7 +36,6 @@ import {
   tokenLogin,
 } from '../members/entrance.ts'
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
-import { freePort } from '../members/port.ts'
 import { whileClaimed } from './claim.ts'
 import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, UNFINISHED } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
@@ -341,7 +340,7 @@ const connectionOf = (client: pg.Client) =>
 /** `isPushed`: the store lies in the folder already, under INCOMING. */
 export async function joinCluster(
   named: Address,
-  newcomer: Omit<Newcomer, 'port' | 'user'> & { readonly port: number | undefined },
+  newcomer: Omit<Newcomer, 'user'>,
   folder: string,
   proof: string | TlsFiles | undefined,
   isPushed = false,
@@ -362,13 +361,12 @@ export async function joinCluster(
   const primary = typeof proof === 'string' ? seed : await primaryBehind(seed, way)
   const client = await connectWhenUp(primary, way)
   try {
-    const port = newcomer.port ?? (await freePort())
-    const asked: Newcomer = { ...newcomer, port, ...(login === undefined ? {} : { user: login.user }) }
+    const asked: Newcomer = { ...newcomer, ...(login === undefined ? {} : { user: login.user }) }
     const { rows } = await client.query<{ welcome: string }>('select alopex_node_join($1) as welcome', [
       JSON.stringify(asked),
     ])
     const { cluster, id, secret, snapshot, system, settings } = JSON.parse(rows[0]!.welcome) as Welcome
-    const { name, isForReads, isWitness } = newcomer
+    const { name, port, isForReads, isWitness } = newcomer
     const identity: Identity = {
       cluster,
       id,
