@@ -7,6 +7,7 @@ import { afterEach, expect, onTestFinished, test, vi } from 'vitest'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
 import { openGraphs } from '../../sql/vector/graphs.ts'
 import { Backlog } from '../../sql/vector/live/backlog.ts'
+import { LiveIndex } from '../../sql/vector/live/live-index.ts'
 import { type Database, openDatabaseOver } from './database.ts'
 
 let database: Database | undefined
@@ -152,6 +153,29 @@ test('a checkpoint is taken over after a restart; a damaged one is told of and b
   await db.run('drop table t')
   await db.reopen()
   expect(readdirSync(path)).toEqual([])
+})
+
+test('an index rests when nothing changes, also an empty one', async () => {
+  const path = folder()
+  const db = (database = await openDatabaseOver({ vectorFolder: path }))
+  const saves = vi.spyOn(LiveIndex.prototype, 'save')
+  onTestFinished(() => saves.mockRestore())
+  const rests = async () => {
+    saves.mockClear()
+    await sleep(200)
+    return saves.mock.calls.length === 0
+  }
+  await db.run('create table t (id int primary key, v vector(3)); create index i on t using hnsw (v vector_l2_ops)')
+  await expect.poll(rests, { timeout: 10_000 }).toBe(true)
+  for (const change of ['select', FILL(3), 'delete from t', 'truncate t']) {
+    await db.run(change)
+    await expect.poll(rests, { timeout: 10_000 }).toBe(true)
+    await db.reopen()
+    await db.ready()
+    await expect.poll(rests, { timeout: 10_000 }).toBe(true)
+    await bothWays(db)
+  }
+  expect(db.warnings).toEqual([])
 })
 
 test('a checkpoint that cannot be written is told of, and left at the next end; recall that was measured is in it', async () => {

@@ -481,7 +481,7 @@ export class LiveIndex implements VectorIndex {
   #wantCheckpoint(): void {
     const { graph } = this.#slots
     if (this.#options.file === undefined || this.#saving !== undefined || this.#state !== 'ready') return
-    const isWanted = this.#changes >= CHECKPOINT_CHANGES || this.#changes >= graph.slots * CHECKPOINT_SHARE
+    const isWanted = this.#changes > 0 && this.#changes >= Math.min(CHECKPOINT_CHANGES, graph.slots * CHECKPOINT_SHARE)
     if (isWanted || this.#isMeasured) this.save().catch((error: unknown) => this.#notSaved(error))
   }
 
