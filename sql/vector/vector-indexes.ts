@@ -18,6 +18,7 @@ import type { Graphs } from './index-graph.ts'
 import { removeCheckpoint } from './live/checkpoint.ts'
 import { LiveIndex, type LiveOptions } from './live/live-index.ts'
 import { TenantIndex } from './live/tenant-index.ts'
+import { turn } from './slices.ts'
 import type { Holders } from './spread/holders.ts'
 import { Keepers } from './spread/keepers.ts'
 import { SpreadIndex } from './spread/spread-index.ts'
@@ -36,12 +37,16 @@ export interface VectorIndexesOptions {
 
 /** So often it is seen where the indexes' ranges lie, and their keepers are told. Searches are right whatever has moved since. */
 const LOOK_MS = 1000
+/** So many indexes are loaded at once after a start. To open one takes a millisecond or two, and sessions must not wait for thousands. */
+const LOADED_AT_ONCE = 16
 
 export const openVectorIndexes = (options: VectorIndexesOptions): VectorIndexes => new Registry(options)
 
 class Registry implements VectorIndexes {
   readonly #options: VectorIndexesOptions
   readonly #open = new Map<Key, LiveIndex | TenantIndex | EntriesIndex>()
+  /** Those that have not had their turn since the start. Who needs one opens it at once. */
+  readonly #waiting = new Map<Key, VectorIndexSpec>()
   readonly #ending = new Set<Promise<void>>()
   #keepers: Keepers | undefined
   #looking: NodeJS.Timeout | undefined
@@ -54,6 +59,7 @@ class Registry implements VectorIndexes {
   open(spec: VectorIndexSpec): VectorIndex {
     const open = this.#open.get(spec.prefix)
     if (open !== undefined) return open
+    this.#waiting.delete(spec.prefix)
     if (this.#options.graphs === undefined) return this.#read(spec)
     return this.#isAway(spec) ? this.#spread(spec) : this.#loaded(spec)
   }
@@ -143,8 +149,7 @@ class Registry implements VectorIndexes {
 
   /** A database's prefix is the beginning of its indexes'. */
   #under(prefix: Key): (LiveIndex | TenantIndex | EntriesIndex)[] {
-    const { from, to } = prefixSpan(prefix)
-    return [...this.#open.values()].filter(({ spec }) => spec.prefix >= from && spec.prefix < to)
+    return [...this.#open.values()].filter(({ spec }) => spec.prefix.startsWith(prefix))
   }
 
   async vacuum(prefix: Key): Promise<void> {
@@ -152,10 +157,16 @@ class Registry implements VectorIndexes {
   }
 
   drop(prefix: Key): void {
+    const { folder } = this.#options
+    for (const waiting of this.#waiting.keys()) {
+      if (!waiting.startsWith(prefix)) continue
+      this.#waiting.delete(waiting)
+      // Those of its tenants go at the next start.
+      if (folder !== undefined) this.#ended(removeCheckpoint(join(folder, fileName(waiting, waiting))))
+    }
     for (const index of this.#under(prefix)) {
       this.#open.delete(index.spec.prefix)
       const files = index.prefixes.map((each) => fileName(index.spec.prefix, each))
-      const { folder } = this.#options
       this.#ended(
         index.close(true).then(async () => {
           if (folder !== undefined) for (const file of files) await removeCheckpoint(join(folder, file))
@@ -174,8 +185,14 @@ class Registry implements VectorIndexes {
   start(specs: Iterable<VectorIndexSpec>): void {
     const kept = new Set<string>()
     for (const spec of specs) {
-      if (this.open(spec).isSpread !== true) kept.add(fileName(spec.prefix, spec.prefix))
+      if (this.#options.graphs === undefined || this.#isAway(spec)) this.open(spec)
+      else {
+        this.#waiting.set(spec.prefix, spec)
+        kept.add(fileName(spec.prefix, spec.prefix))
+      }
     }
+    for (let i = 0; i < LOADED_AT_ONCE; i++)
+      this.#loadWaiting().catch((error: unknown) => this.#options.warn('a graph could not be loaded', { err: error }))
     const { folder } = this.#options
     if (folder === undefined) return
     let files: string[]
@@ -190,6 +207,13 @@ class Registry implements VectorIndexes {
       if (!kept.has(file.replace(/-t[0-9a-f]+\.graph$/, '.graph'))) this.#ended(rm(join(folder, file), { force: true }))
   }
 
+  async #loadWaiting(): Promise<void> {
+    for (const spec of this.#waiting.values()) {
+      await this.open(spec).coming
+      await turn()
+    }
+  }
+
   list(): readonly VectorIndex[] {
     return [...this.#open.values()]
   }
@@ -197,6 +221,7 @@ class Registry implements VectorIndexes {
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
+    this.#waiting.clear()
     clearInterval(this.#looking)
     this.#keepers?.close()
     await Promise.all([...this.#open.values()].map((index) => index.close(false)))

@@ -13,6 +13,7 @@
 import { type FileHandle, open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { crc32 } from 'node:zlib'
+import pLimit from 'p-limit'
 import type { CalibrationRow } from './curves.ts'
 import { GROUP_SLOTS, type PackedKeys, SlotKeys } from './slot-keys.ts'
 
@@ -59,8 +60,13 @@ export interface CheckpointFile<G> {
   readonly notes: CheckpointNotes
 }
 
+/** Thousands of indexes may come at once, and the store and the clients need descriptors too. */
+const inTurn = pLimit(32)
+export const writeCheckpoint: typeof write = (...args) => inTurn(() => write(...args))
+export const readCheckpoint: typeof read = (...args) => inTurn(() => read(...args))
+
 /** The file is durable under its name when this resolves with true. False: `isOver` said so. What was begun is removed, also after an error. */
-export async function writeCheckpoint(file: string, checkpoint: Checkpoint, isOver: () => boolean): Promise<boolean> {
+async function write(file: string, checkpoint: Checkpoint, isOver: () => boolean): Promise<boolean> {
   const temporary = `${file}.new`
   try {
     const handle = await open(temporary, 'w', 0o600)
@@ -118,7 +124,7 @@ function block(parts: readonly Uint8Array[], isSealed: boolean): Uint8Array {
 }
 
 /** undefined: there is none. `restore` makes the graph of its blocks. Throws CheckpointDamage, and what `restore` throws. */
-export async function readCheckpoint<G>(
+async function read<G>(
   file: string,
   fingerprint: string,
   restore: (blocks: AsyncIterable<Uint8Array>) => Promise<G>,
@@ -159,7 +165,7 @@ async function* blocksIn(handle: FileHandle): AsyncGenerator<Block, undefined> {
   const buffers: Buffer[] = []
   let at = begin.length
   /** The block after `header`, with the header behind it if there is one. */
-  const read = async (header: Buffer, number: number) => {
+  const after = async (header: Buffer, number: number) => {
     const length = header.readUInt32LE(0)
     const sum = header.readUInt32LE(4)
     if (length > BLOCK_BYTES_MAX || at + length > size) throw new CheckpointDamage('it ends within a block')
@@ -173,13 +179,13 @@ async function* blocksIn(handle: FileHandle): AsyncGenerator<Block, undefined> {
       next: buffer.subarray(length, wanted),
     }
   }
-  for (let coming = read(begin.subarray(MAGIC.length), 0), number = 1; ; number++) {
+  for (let coming = after(begin.subarray(MAGIC.length), 0), number = 1; ; number++) {
     const { block, next } = await coming
     if (next.length === 0) {
       yield block
       return undefined
     }
-    coming = read(next, number)
+    coming = after(next, number)
     // Whoever stops reading does not hear of it.
     coming.catch(() => undefined)
     yield block

@@ -1,0 +1,44 @@
+/** An index for each of many tenants, on a server that may open fewer files than that. */
+import { readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import pg from 'pg'
+import { expect, onTestFinished, test } from 'vitest'
+import { startAlopex, type TestServer } from '../support/server.ts'
+
+const TENANTS = 150
+const FILES_MAX = 128
+
+async function ask({ host, port }: TestServer, sql: string): Promise<unknown[]> {
+  const client = new pg.Client({ host, port, user: 'postgres', database: 'alopex' })
+  await client.connect()
+  try {
+    return (await client.query({ text: sql, rowMode: 'array' })).rows?.flat()
+  } finally {
+    await client.end()
+  }
+}
+
+test('more indexes than descriptors are saved, loaded, searched and dropped', { timeout: 180_000 }, async () => {
+  const server = await startAlopex({ launcher: ['prlimit', `--nofile=${FILES_MAX}`] })
+  onTestFinished(() => server.dispose())
+  const checkpoints = () => readdirSync(join(server.folder, 'vector')).length
+  const states = () => ask(server, 'select state, sum(entries)::int from alopex_vector_indexes group by 1')
+  const tenants = Array.from({ length: TENANTS }, (_, i) => i)
+  await ask(
+    server,
+    `create table t (tenant int, v vector(2)) partition by list (tenant);
+     ${tenants.map((i) => `create table t${i} partition of t for values in (${i});`).join('')}
+     insert into t select g % ${TENANTS}, array[g, 0] from generate_series(0, ${3 * TENANTS - 1}) g;
+     create index on t using hnsw (v vector_l2_ops)`,
+  )
+  await server.stop()
+  expect(checkpoints()).toBe(TENANTS)
+
+  await server.start()
+  await ask(server, `drop table t${TENANTS - 1}`)
+  expect(await ask(server, `select tenant from t order by v <-> '[148.1,0]' limit 3`)).toEqual([148, 147, 0])
+  await expect.poll(states, { timeout: 30_000 }).toEqual(['ready', 3 * (TENANTS - 1)])
+  await server.stop()
+  expect(server.said).not.toMatch(/EMFILE|checkpoint/)
+  expect(checkpoints()).toBe(TENANTS - 1)
+})
