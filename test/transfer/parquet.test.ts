@@ -122,6 +122,34 @@ test('what DuckDB writes is read, by the names of its columns', async () => {
   }
 })
 
+test("NULLs among DuckDB's arrays of a fixed size move no value to another row", async () => {
+  const db = await open()
+  const file = temporaryFile()
+  const some = (every: number, value: string) => `CASE WHEN i % ${every} > 0 THEN ${value} END`
+  const three = some(3, `[i, ${some(4, '1')}, 2]::int[3]`)
+  const shapes = [
+    three,
+    some(5, `[${three}, [i, i, i], NULL]::int[3][]`),
+    some(5, `[${three}, [i, i, i]]::int[3][2]`),
+    some(5, `[${some(2, '[i, 1]')}, [], [i]]::int[][3]`),
+    some(5, `{'a': ${three}, 'b': i}`),
+    some(5, `[${some(2, `{'a': i, 'b': 'x' || i}`)}, {'a': 1, 'b': NULL}]::struct(a int, b text)[2]`),
+    some(2, `['a' || i, 'b']::text[2]`),
+  ]
+  await db.execute('CREATE TABLE t (id int, value jsonb, said text, v vector(2))')
+  for (const shape of shapes) {
+    await duck(
+      `COPY (SELECT i::int AS id, ${shape} AS value, to_json(value)::text AS said, ${some(2, '[i, 1]::float[2]')} AS v
+      FROM range(3000) r(i)) TO '${file}' (FORMAT parquet, ROW_GROUP_SIZE 2048)`,
+    )
+    await db.execute('TRUNCATE t')
+    expect(await db.execute(`COPY t FROM '${file}' (FORMAT parquet)`)).toBe(3000)
+    const wrong = `SELECT * FROM t WHERE value IS DISTINCT FROM said::jsonb
+      OR v IS DISTINCT FROM CASE WHEN id % 2 > 0 THEN ARRAY[id, 1]::vector END LIMIT 2`
+    expect(await db.query(wrong), shape).toEqual([])
+  }
+})
+
 test('a file that does not fit says what is wrong with it', async () => {
   const db = await open()
   const file = temporaryFile()

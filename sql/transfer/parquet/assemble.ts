@@ -5,7 +5,7 @@
 import type { DecodedArray, ParquetParsers, SchemaTree } from 'hyparquet'
 import { assembleColumn } from 'hyparquet/src/assemble.js'
 import { getMaxDefinitionLevel, getMaxRepetitionLevel, isMapLike } from 'hyparquet/src/schema.js'
-import type { AsyncPages } from 'hyparquet/src/types.js'
+import type { AsyncPages, Levels } from 'hyparquet/src/types.js'
 import { PROTO, PROTO_KEY } from './nested.ts'
 
 export interface LeafPages {
@@ -17,10 +17,11 @@ export interface LeafPages {
 /** Throws an Error that says what is wrong. */
 export function assembled(
   column: SchemaTree,
-  leaves: readonly LeafPages[],
+  written: readonly LeafPages[],
   parsers: ParquetParsers,
   rows: number,
 ): DecodedArray {
+  const leaves = written.map(withoutPadding)
   const byPath = new Map<string, AsyncPages>()
   for (const [place, leaf] of leaves.entries()) {
     const { path } = leaf.schemaPath.at(-1)!
@@ -31,6 +32,35 @@ export function assembled(
     byPath.set(dotted, isKey(leaf) ? { ...leaf.pages, data: leaf.pages.data.map(disguised) } : leaf.pages)
   }
   return assembleColumn(column, byPath, parsers, 0, rows)
+}
+
+/**
+ * DuckDB writes a NULL in an array column of size n as n NULLs, which all but the first claim to continue a list that is not there.
+ * hyparquet would make a row of each.
+ */
+function withoutPadding(leaf: LeafPages): LeafPages {
+  const { schemaPath, pages } = leaf
+  const { definitionLevels, repetitionLevels } = pages
+  if (!definitionLevels?.length || !repetitionLevels?.length) return leaf
+  // By repetition level: the definition level from which that list has an element.
+  const filled = [0]
+  for (const [depth, { element }] of schemaPath.entries())
+    if (depth > 0 && element.repetition_type === 'REPEATED')
+      filled.push(getMaxDefinitionLevel(schemaPath.slice(0, depth + 1)))
+  const isElement = (at: number): boolean => definitionLevels[at]! >= filled[repetitionLevels[at]!]!
+  let isPadded = false
+  for (let at = 0, before = 0; at < definitionLevels.length; at++) {
+    const hasList = before >= filled[repetitionLevels[at]!]!
+    if (hasList !== isElement(at)) throw new Error('a list is both there and not')
+    if (hasList) before = definitionLevels[at]!
+    else isPadded = true
+  }
+  if (!isPadded) return leaf
+  const elements = (levels: Levels): Levels => levels.filter((_, at) => isElement(at))
+  return {
+    schemaPath,
+    pages: { ...pages, definitionLevels: elements(definitionLevels), repetitionLevels: elements(repetitionLevels) },
+  }
 }
 
 function isKey({ schemaPath }: LeafPages): boolean {
