@@ -32,6 +32,7 @@ import {
   type Statement,
   sameFields,
   searchesVectors,
+  untypedParameter,
   variantFor,
   withParameterTypes,
 } from './statement.ts'
@@ -141,7 +142,11 @@ export class ExtendedQuery implements NamedQueries {
   #withInnerTypes(statement: Statement): Statement {
     const { text, source, givenTypes } = statement
     const inner = innermost(statement.node)
-    if (!('CallStmt' in inner) && !isQueryNode(inner)) return statement
+    if (!('CallStmt' in inner) && !isQueryNode(inner)) {
+      const untyped = givenTypes.indexOf(0 as Oid)
+      if (untyped >= 0) throw untypedParameter(untyped + 1)
+      return statement
+    }
     this.#session.checkFailed(statement)
     this.#session.ensureTransaction()
     if (!('CallStmt' in inner)) {

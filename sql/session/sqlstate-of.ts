@@ -24,7 +24,8 @@ const ENGINE_WORDS = {
 /** A commit as clients keep it. */
 export const commitText = ({ key: written, at }: CommitMark): string =>
   `${at}.${Buffer.from(written, 'latin1').toString('base64url')}`
-export const askOutcome = (commit: string): string => `It is told by alopex_txn_outcome('${commit}').`
+export const askOutcome = (commit: string): string =>
+  `Whether the transaction was committed is told by alopex_txn_outcome('${commit}').`
 /** The parameter by which a replica hears of a commit of its client's, in case the primary dies before the answer. */
 export const COMMITTING = 'alopex.committing'
 /** undefined: that is none. */

@@ -481,10 +481,12 @@ export function replanned(
 /** Once all is bound. Throws 42P18. */
 export const parameterTypesIn = ({ parameters }: BindContext): Oid[] =>
   parameters.map((type, i) => {
-    if (type === 0 || type === OID.unknown)
-      throw sqlError('42P18', `could not determine data type of parameter $${i + 1}`)
+    if (type === 0 || type === OID.unknown) throw untypedParameter(i + 1)
     return type
   })
+
+export const untypedParameter = (number: number): SqlError =>
+  sqlError('42P18', `could not determine data type of parameter $${number}`)
 
 /** The query with its tables' policies, and with functions in SQL written out. `hasCalls`: of users' functions. */
 export function forPlanner(host: StatementHost, b: BindContext, query: Query, hasCalls: boolean): Query {

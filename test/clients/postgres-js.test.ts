@@ -157,3 +157,13 @@ test('a prepared statement goes on after its table has changed', async () => {
   await sql`alter table nest add column eggs int default 3`
   expect([...(await read())]).toEqual([{ id: 1, eggs: 3 }])
 })
+
+test('a value where none can stand is refused as in PostgreSQL, and changes nothing', async () => {
+  const codeOf = (query: Promise<unknown>) => query.catch(({ code }) => code)
+  await sql`create table seen as select now() - i * interval '1 day' as at from generate_series(1, 100) i`
+  expect(await codeOf(sql`delete from seen where at < now() - interval ${'30'} day`)).toBe('42601')
+  expect(await codeOf(sql`alter role postgres password ${'new'}`)).toBe('42601')
+  expect(await codeOf(sql`notify birds, ${'wren'}`)).toBe('42601')
+  expect(await codeOf(sql`alter table bird alter wings set default ${4}`)).toBe('42P18')
+  expect([...(await sql`select count(*)::int from seen`)]).toEqual([{ count: 100 }])
+})

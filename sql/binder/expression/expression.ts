@@ -251,6 +251,10 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   if (target.setOf) throw errorAt(b, '42601', 'cannot cast to setof', node.location)
   const element = elementType(b, target.type)
   const arg = node.arg!
+  // The grammar takes INTERVAL $1 DAY for a cast, which would read 30 as seconds and round them to no days.
+  const hasUnit = target.type === OID.interval && node.typeName!.typmods?.length === 1
+  if (hasUnit && 'ParamRef' in arg && node.location === -1 && b.routine?.isKept !== true)
+    throw errorAt(b, '42601', `syntax error at or near "$${arg.ParamRef.number}"`, arg.ParamRef.location)
   const inner =
     'A_ArrayExpr' in arg && element !== 0
       ? bindArray(

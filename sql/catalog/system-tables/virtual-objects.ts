@@ -34,7 +34,7 @@ function* typeRows(view: CatalogView, lookup: Lookup): Iterable<RowRecord> {
 function typeRecord(view: CatalogView, row: TypeRow): RowRecord {
   const scope = systemScope(view)
   const names = TYPE_FUNCTIONS[row.isArray ? 'array' : row.kind] ?? ['', '', '', '']
-  const base = row.kind === 'd' ? builtinFunctions(view, view.baseType(row.oid)) : undefined
+  const base = row.kind === 'd' ? outputFunctions(view, view.baseType(row.oid)) : undefined
   const fallback = row.domain?.default
   return {
     oid: row.oid,
@@ -76,8 +76,10 @@ const ARRAY_SUBSCRIPT = 6179
 const TYPE_ANALYZE: Readonly<Record<string, number>> = { array: 3816, r: 3916, m: 4242 }
 
 /** A domain is printed by its base type's functions. */
-function builtinFunctions(view: CatalogView, type: Oid): { readonly output: number; readonly send: number } {
+function outputFunctions(view: CatalogView, type: Oid): { readonly output: number; readonly send: number } {
   const row = view.typeRow(type)
+  const ofKind = row && TYPE_FUNCTIONS[row.isArray ? 'array' : row.kind]
+  if (ofKind !== undefined) return { output: functionOid(view, ofKind[1]), send: functionOid(view, ofKind[3]) }
   const prefix = row?.name ?? ''
   const first = (...names: string[]): number =>
     names.map((name) => functionOid(view, name)).find((found) => found !== 0) ?? 0

@@ -3,7 +3,7 @@
  * in PostgreSQL's passes: drops first, then types, then columns, then constraints.
  */
 
-import type { AlterTableCmd, AlterTableStmt, ColumnRef, Constraint, TypeName } from '@pgsql/types'
+import type { AlterTableCmd, AlterTableStmt, ColumnRef, Constraint, Node, TypeName } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { TABLE_LOCK_MODES, type TableLockMode } from '../../../storage/kv/kv.ts'
 import { namesOf } from '../../binder/binder.ts'
@@ -406,12 +406,10 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
     case 'AT_ValidateConstraint':
       return validate(ddl, table, command.name!)
     case 'AT_AlterConstraint': {
-      const given = command.def as { readonly Constraint?: unknown; readonly ATAlterConstraint?: unknown } | undefined
-      const body = (given?.Constraint ?? given?.ATAlterConstraint) as {
-        conname?: string
-        deferrable?: boolean
-        initdeferred?: boolean
-      }
+      const body = (command.def as Extract<Node, { ATAlterConstraint: unknown }>).ATAlterConstraint
+      if (body.noinherit === true) throw sqlError('0A000', 'FOREIGN KEY constraints cannot be marked NO INHERIT')
+      if (body.alterEnforceability === true && body.is_enforced !== true)
+        throw sqlError('0A000', 'NOT ENFORCED constraints are not supported')
       const constraint = constraintNamed(table, body.conname!)
       if (constraint === undefined)
         throw sqlError('42704', `constraint "${body.conname}" of relation "${table.name}" does not exist`)
@@ -421,6 +419,8 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
           `constraint "${constraint.name}" of relation "${table.name}" is not a foreign key constraint`,
         )
       forbidDerived(ddl, table, constraint)
+      // A later version's ENFORCED and INHERIT say what holds anyway.
+      if (body.alterDeferrability !== true && (body.alterEnforceability || body.alterInheritability)) return
       await lockPartitions(ddl, table.oid, 'access-exclusive')
       changeDeferral(ddl, table.oid, constraint.oid, {
         deferrable: body.deferrable === true || body.initdeferred === true,
@@ -517,7 +517,9 @@ async function run(ddl: Ddl, oid: Oid, command: AlterTableCmd, node: AlterTableS
       if (command.name !== 'pg_default') throw sqlError('42704', `tablespace "${command.name}" does not exist`)
       return
     case 'AT_SetAccessMethod':
-      if (command.name !== 'heap') throw sqlError('42704', `access method "${command.name}" does not exist`)
+      // No name: DEFAULT.
+      if (command.name !== undefined && command.name !== 'heap')
+        throw sqlError('42704', `access method "${command.name}" does not exist`)
       return
     case 'AT_SetCompression': {
       const column = requireColumn(table, command.name!)

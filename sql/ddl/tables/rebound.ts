@@ -5,7 +5,7 @@ import { expressionText } from '../../catalog/print/deparse.ts'
 import { operatorsIn } from '../../catalog/print/hidden-operators.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { bindContext } from '../../session/statement.ts'
-import { sqlError } from '../../types/error.ts'
+import { SqlError, sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { parseOne } from '../query.ts'
 
@@ -23,6 +23,12 @@ export function rebound(
   const target = 'SelectStmt' in node ? node.SelectStmt.targetList?.[0] : undefined
   if (target === undefined || !('ResTarget' in target)) throw sqlError('XX000', `cannot read the expression ${text}`)
   const b = { ...bindContext(ddl.session, text, [], true), knownOperators }
-  if (condition !== undefined) return bindTableCondition(b, after, target.ResTarget.val!, 'check', condition)
-  return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
+  try {
+    if (condition !== undefined) return bindTableCondition(b, after, target.ResTarget.val!, 'check', condition)
+    return settle(b, bindTableExpression(b, after, target.ResTarget.val!, 'check'))
+  } catch (error) {
+    // The client would look for that place in its own text.
+    if (error instanceof SqlError) error.fields = { ...error.fields, position: undefined }
+    throw error
+  }
 }
