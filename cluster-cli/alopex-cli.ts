@@ -25,12 +25,13 @@ import { Command, CommanderError, InvalidArgumentError, Option } from 'commander
 import type pg from 'pg'
 import { withProgress } from '../server/transfer/progress.ts'
 import { Archive, BackupError } from './backup/archive.ts'
-import { followedPeriod } from './backup/changes.ts'
 import { keepNewest } from './backup/keep.ts'
 import { showTime } from './backup/moment.ts'
-import { restoreBackup, verifyBackup } from './backup/restore.ts'
-import { byName, ofMixedFolder, ofWrongDate, readSources, showSource } from './backup/sources.ts'
+import { verifyBackup } from './backup/restore.ts'
+import { restoreChosen } from './backup/restore-chosen.ts'
+import { byName, readSources, showSource } from './backup/sources.ts'
 import { takeBackup } from './backup/take.ts'
+import { ofLacking, warnOfFolder } from './backup/warnings.ts'
 import { addSharding } from './distributed/sharding.ts'
 import { verifyLedger } from './ledger.ts'
 import { endWithReader, explained, size } from './printing.ts'
@@ -133,7 +134,7 @@ function commands(): Command {
       const before = await archive.names()
       const taken = await withProgress((progress) => takeBackup(archive, connectionOf(server), progress))
       say(`backup ${taken.name}: ${size(taken.bytes)} in ${taken.files} files, ${size(taken.copiedBytes)} of it copied`)
-      await warnOfFolder(archive, taken.name)
+      await warnOfFolder(archive, taken.name, warn)
       if (taken.mayLackCommits)
         warn(`${ofLacking(taken.name)}${server.keep === undefined ? '' : '. Older backups stay'}`)
       else if (server.keep !== undefined) {
@@ -182,25 +183,10 @@ function commands(): Command {
       const data = options.to ?? places.shift()
       if (folder === undefined || data === undefined || places.length > 0)
         throw new BackupError('say where the backups are, and where the data folder is to be: restore FOLDER DATA')
-      const archive = new Archive(folder)
-      const start = `If its original still runs subscriptions, it needs -c alopex.resume_work=off.\nStart it with: alopex-server --data ${quoted(data)}`
-      const moment = options.at
-      if (moment !== undefined) {
-        const { restoreAt } = await import('./backup/restore-at.ts')
-        const { name, at } = await withProgress((progress) =>
-          restoreAt(archive, moment, data, progress, { backup: options.backup, warn }),
-        )
-        say(`${data} is as the store was at ${at} (backup ${name}, and the changes after it). ${start}`)
-        return
-      }
-      const chosen = await archive.read(options.backup)
-      if (options.backup === undefined) await warnOfFolder(archive, chosen.name)
-      if (chosen.backup.mayLackCommits === true)
-        warn(`${ofLacking(chosen.name)}. An older one may have more: list, and -b`)
-      const { name, bytes } = await withProgress((progress) => restoreBackup(archive, options.backup, data, progress))
-      say(`backup ${name} (${size(bytes)}) is in ${data}. ${start}`)
-      if (options.backup === undefined)
-        await warnOfLaterChanges(archive, name).catch((error: unknown) => warn(explained(error)))
+      const held = await restoreChosen(new Archive(folder), data, options, warn)
+      say(
+        `${held} If its original still runs subscriptions, it needs -c alopex.resume_work=off.\nStart it with: alopex-server --data ${quoted(data)}`,
+      )
     })
 
   program
@@ -355,23 +341,6 @@ const connectionOf = (server: Server, database = server.dbname ?? process.env.PG
 const say = (line: string): void => void process.stdout.write(`${line}\n`)
 
 const warn = (line: string): void => void process.stderr.write(`alopex-cli: ${line}\n`)
-
-const ofLacking = (name: string): string =>
-  `backup ${name} may lack commits: it is of a replica that could not catch up with its primary, or of a primary that was replaced`
-
-async function warnOfFolder(archive: Archive, name: string): Promise<void> {
-  for (const line of [await ofMixedFolder(archive, name), await ofWrongDate(archive)])
-    if (line !== undefined) warn(line)
-}
-
-async function warnOfLaterChanges(archive: Archive, name: string): Promise<void> {
-  const { store, taken } = (await archive.read(name)).backup
-  const followed = await followedPeriod(archive.folder, store)
-  if (followed !== undefined && followed.toMs > Date.parse(taken))
-    warn(
-      'the changes that were kept after that backup are not in it: restore --at has them, up to the time that verify names',
-    )
-}
 
 function count(text: string): number {
   if (!/^[1-9]\d{0,8}$/.test(text)) throw new InvalidArgumentError('It must be a number from 1 on.')

@@ -93,8 +93,19 @@ async function wayTo(archive: Archive, among: Sources, time: number): Promise<Ba
       refusal = refusal === undefined ? error : new BackupError(`${refusal.message}\n${error.message}`)
     }
   }
-  throw refusal
+  const later = among.sources
+    .flat()
+    .flatMap((each) => readyAt(each) ?? [])
+    .filter((ready) => ready > time)
+  if (later.length === 0) throw refusal
+  throw new BackupError(
+    `${refusal!.message}\nThe next backup holds the store as it was at ${showTime(Math.min(...later))}`,
+  )
 }
+
+/** undefined: no changes can follow it. */
+const readyAt = ({ backup: { upTo, readyMs } }: Listed): number | undefined =>
+  upTo === undefined ? undefined : (readyMs ?? millisecondsOf(timestamp(upTo)))
 
 /** By the changes of the other nodes of this store's cluster. */
 const doubtAmong =
@@ -110,10 +121,11 @@ const doubtAmong =
 function* newestBefore(archive: Archive, { sources, unreadable }: Sources, time: number): Generator<Base> {
   const stores = new Set<string>()
   let oldest: number | undefined
-  for (const { name, backup } of sources.flat().sort(byName).reverse()) {
+  for (const listed of sources.flat().sort(byName).reverse()) {
+    const { name, backup } = listed
     const { after, upTo, store } = backup
     if (after === undefined || upTo === undefined || stores.has(store)) continue
-    oldest = backup.readyMs ?? millisecondsOf(timestamp(upTo))
+    oldest = readyAt(listed)!
     if (oldest > time) continue
     stores.add(store)
     yield { name, store, after: timestamp(after), upTo: timestamp(upTo) }

@@ -8,13 +8,13 @@ import { chmod, mkdir, readdir, rename, rm, rmdir, stat, statfs } from 'node:fs/
 import { basename, dirname, join, resolve } from 'node:path'
 import { systemFileOf } from '../../server/config/config.ts'
 import { alterSetting } from '../../server/config/system-file.ts'
-import { counting, type Progress, QUIET, withProgress } from '../../server/transfer/progress.ts'
+import { counting, type Progress, QUIET } from '../../server/transfer/progress.ts'
 import { REST_FILE } from '../../sql/session/rest-of-backup.ts'
 import { HOLD_SAGAS_BEFORE } from '../../sql/session/settings/cluster.ts'
 import { RESTORING } from '../../storage/engine/missing-files.ts'
 import { syncPath } from '../../storage/engine/sync-path.ts'
 import { type Timestamp, timestamp } from '../../storage/keys/brand.ts'
-import { Archive, BackupError, writeWhole } from './archive.ts'
+import { type Archive, BackupError, writeWhole } from './archive.ts'
 import { changesAfter, lastMoment } from './changes.ts'
 import { endOf } from './locate.ts'
 
@@ -130,12 +130,6 @@ async function moveEntries(from: string, to: string): Promise<void> {
   for (const entry of await readdir(from)) await rename(join(from, entry), join(to, entry))
   await rm(from, { recursive: true })
 }
-
-/** For the first node of a new cluster. */
-export const restoring =
-  (backups: string) =>
-  (data: string): Promise<Checked> =>
-    withProgress((progress) => restoreBackup(new Archive(backups), undefined, data, progress))
 
 /** undefined: there is no such folder. */
 async function entriesOf(path: string): Promise<string[] | undefined> {

@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type pg from 'pg'
 import { MAINTENANCE_DATABASE } from '../../server/maintenance-database.ts'
-import { restoring } from '../backup/restore.ts'
+import { Archive } from '../backup/archive.ts'
+import { type Choice, restoreChosen } from '../backup/restore-chosen.ts'
 import { check, printVerdict } from '../check/check.ts'
 import { addressText, readFrom } from '../migrate/connections.ts'
 import { migrate, undo } from '../migrate/migrate.ts'
@@ -17,6 +18,8 @@ import { clusterStatus, printClusterStatus, printRanges, readRanges, splitTable 
 import { firstAnswering, overFailovers } from './reach.ts'
 import { addShapeCommands } from './shapes.ts'
 import { decommission, drain, moveRange, undrain } from './sharding.ts'
+
+const warn = (line: string): void => void process.stderr.write(`alopex-cluster: ${line}\n`)
 
 const FOLDER = './cluster'
 const SHARDS = 4
@@ -31,7 +34,7 @@ interface Place {
   readonly dbname?: string
   readonly json?: true
 }
-interface InitOptions {
+interface InitOptions extends Choice {
   readonly nodes: number
   readonly data: string
   readonly port: number
@@ -63,17 +66,24 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
       ]),
     )
     .option('--restore <folder>', 'begin with the newest backup that alopex-cli backup has put there')
+    .option('-b, --backup <name>', 'with --restore: that one instead')
+    .option('--at <time>', 'with --restore: the store as it was then, by the changes that backup --follow has kept')
     .option(
       '--shards <number>',
       `with --from: ranges for each table of ${LARGE_ROWS} rows or more (${SHARDS})`,
       upTo(64),
     )
     .option('-U, --username <name>', 'with --from: as whom (PGUSER, postgres)')
-    .action(async ({ data, nodes, port, clusterPort, from, shards, username, restore }: InitOptions) => {
+    .action(async ({ data, nodes, port, clusterPort, from, shards, username, restore, ...choice }: InitOptions) => {
+      if (restore === undefined && (choice.at ?? choice.backup) !== undefined)
+        throw new Error('--at and --backup go with --restore')
       if (from !== undefined)
         return await distribute(readFrom(from, username ?? process.env.PGUSER ?? 'postgres'), shards ?? SHARDS, say)
       if (shards !== undefined) throw new Error('--shards goes with --from: a new cluster has no tables to cut')
-      const fill = restore === undefined ? undefined : restoring(restore)
+      const fill =
+        restore === undefined
+          ? undefined
+          : async (folder: string) => say(await restoreChosen(new Archive(restore), folder, choice, warn))
       const cluster = await LocalCluster.init(data, nodes, port, clusterPort, fill)
       sayStarted(cluster, cluster.nodes)
     })
@@ -111,7 +121,9 @@ export function addClusterCommands(program: Command, serve: (args: readonly stri
     )
     .allowUnknownOption()
     .allowExcessArguments()
-    .action(async ({ seed }: { readonly seed: string }, { args }: Command) => serve(await joinArguments(seed, args)))
+    .action(async ({ seed }: { readonly seed: string }, { args }: Command) =>
+      serve(await joinArguments(seed, args, warn)),
+    )
   addQuestions(program)
   addTasks(program)
   addShapeCommands<Place>({

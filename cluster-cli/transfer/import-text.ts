@@ -38,7 +38,7 @@ export async function importText(path: string, where: Where, options: TextOption
     if (!/^(?:y(?:es)?)?$/i.test(answer)) return
   }
   const rows = await importInto(where, (client) => loadText(client, understood, table, progressOn(process.stderr)))
-  process.stdout.write(`${rows} rows are in the table ${table}\n`)
+  process.stdout.write(`${rows} rows ${present.length > 0 ? 'were added to' : 'are in'} the table ${table}\n`)
 }
 
 /** What can mean two things is asked for, where somebody can answer. */

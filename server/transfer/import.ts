@@ -162,7 +162,10 @@ interface Source {
 
 async function ofFolder(folder: string): Promise<Source> {
   const path = join(folder, SCHEMA_FILE)
-  if (!existsSync(path)) throw new ConfigError(`${folder} has no ${SCHEMA_FILE}: it is not what an export wrote`)
+  if (!existsSync(path))
+    throw new ConfigError(
+      `${folder} has no ${SCHEMA_FILE}: it is not what an export wrote. Import its files one by one, with --table and --append`,
+    )
   const schema = JSON.parse(await readFile(path, 'utf8')) as Schema & FolderSchema
   const keys = keysOf(schema.tables)
   const files = schema.tables.map(({ schema: of, name }, i) => {

@@ -10,9 +10,11 @@ import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { reachOf } from '../../cluster-cli/backup/changes.ts'
 import { timestamp } from '../../storage/keys/brand.ts'
 import { millisecondsOf } from '../../storage/keys/clock.ts'
-import { startAlopex, type TestServer } from '../support/server.ts'
+import { program } from '../support/doors.ts'
+import { freePort, startAlopex, type TestServer } from '../support/server.ts'
 
 const COMMAND = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
+const CLUSTER_COMMAND = new URL('../../cluster-cli/bin/alopex-cluster.js', import.meta.url).pathname
 
 let server: TestServer
 let folder: string
@@ -148,6 +150,26 @@ test('each moment has what was committed until then', { timeout: 600_000 }, asyn
 
   expect((await cli('restore', archive, join(folder, 'plain'))).text).toContain('restore --at has them')
 
+  // A cluster begins with the same, and is told the same.
+  const cluster = (...args: string[]) => program(process.execPath, [CLUSTER_COMMAND, ...args])
+  const clusterOf = async (name: string, ...choice: string[]) => {
+    const data = join(folder, name)
+    const [port, clusterPort] = [await freePort(), await freePort()]
+    const places = ['--data', data, '--port', `${port}`, '--cluster-port', `${clusterPort}`]
+    try {
+      const { code, err } = await cluster('init', '--nodes', '1', ...places, '--restore', archive, ...choice)
+      return [
+        code,
+        err,
+        await run({ ...server, host: '127.0.0.1', port }, 'select count(*)::int as rows, max(v) as most from t'),
+      ]
+    } finally {
+      await cluster('stop', '--data', data)
+    }
+  }
+  expect(await clusterOf('newest')).toEqual([0, expect.stringContaining('--at has them'), [{ rows: 100, most: 0 }]])
+  expect(await clusterOf('third', '--at', third)).toEqual([0, '', [{ rows: 50, most: 3 }]])
+
   const nowhere = join(folder, 'nowhere')
   for (const [at, said] of [
     [before, 'is before the first backup'],
@@ -157,10 +179,14 @@ test('each moment has what was committed until then', { timeout: 600_000 }, asyn
     expect(await restore(at, nowhere)).toEqual({ code: 1, text: expect.stringContaining(said) })
   expect(existsSync(nowhere)).toBe(false)
 
+  const unfollowed = await moment()
+  await cli('backup', archive, '-h', server.host, '-p', `${server.port}`)
+  expect((await restore(unfollowed, nowhere)).text).toContain('The next backup holds the store as it was at')
+
   // With the backup they come after, its changes go.
   writeFileSync(join(archive, 'contents', '.DS_Store'), '')
   const kept = await cli('backup', archive, '--keep', '1', '-h', server.host, '-p', `${server.port}`)
-  expect(kept.text).toContain('1 older backup was taken away')
+  expect(kept.text).toContain('2 older backups were taken away')
   expect(await restore(third, nowhere)).toEqual({
     code: 1,
     text: expect.stringContaining('is before the first backup'),

@@ -125,6 +125,20 @@ test('a server on its own does too, and a node joins by its cluster port', { tim
   await untilAnswer(joined, SUMS, [[count, count]])
 })
 
+test('a node that joins a server without ranges is told what it becomes', { timeout: LIMIT_MS }, async () => {
+  const alone = await nodeStarter()('alone')
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-joining-'))
+  const child = spawn(process.execPath, [COMMAND, 'join', '--seed', `127.0.0.1:${alone.port}`], { cwd: folder })
+  onTestFinished(async () => {
+    if (child.kill('SIGKILL')) await once(child, 'exit')
+    rmSync(folder, { recursive: true })
+  })
+  let said = ''
+  child.stderr.on('data', (text) => (said += text))
+  await untilAnswer(alone, "select count(*)::int from alopex_nodes where state = 'streaming'", [[1]])
+  expect(said).toContain('is no distributed cluster: this node becomes its replica')
+})
+
 test('between machines the cluster port lets nobody in without a token', { timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const port = await freePort()
