@@ -190,6 +190,12 @@ export class Transaction {
     const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
     if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot, this.isolation === 'read-committed')
   }
+  /** For COPY, by which pg_dump reads: a table that an ALTER has emptied for this snapshot would be an empty one in a backup. */
+  refuseRewritten(table: RelationRow): void {
+    const { kv, young } = this.#host
+    if (this.isolation !== 'read-committed' && this.txn?.hasBegun === true && young.hasMoved(kv))
+      young.refuseMoved(table, this.txn.snapshot, true)
+  }
   /** By their storage, the tables whose rows it has moved itself, and how far it had written then. */
   moved: Map<number, number> | undefined
   noteMoved(storageId: number): void {

@@ -8,7 +8,7 @@
  *
  * Rows that were moved where PostgreSQL leaves them (a new primary key) are all of the commit that moved them. An older snapshot would
  * find the table empty: it gets 40001 instead. After other rewrites only a statement's own snapshot does, under which a STABLE function
- * has waited for the table.
+ * has waited for the table, and COPY of a table.
  */
 import type { Timestamp } from '../../storage/keys/brand.ts'
 import type { Kv } from '../../storage/kv/kv.ts'

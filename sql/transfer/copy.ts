@@ -181,6 +181,7 @@ async function copyTo(
     }
     const columns = columnsOf(table, namesOf(node.attlist))
     requireRight(session, table, 'r', columns)
+    session.transaction.refuseRewritten(table)
     query = selectOf(node.relation, columns)
   }
   if ('MergeStmt' in query!) throw sqlError('0A000', 'MERGE not supported in COPY')
