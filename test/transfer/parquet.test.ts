@@ -6,6 +6,7 @@ import { DuckDBInstance, type JS } from '@duckdb/node-api'
 import { Column, duration, field, list, Table, Type, tableFromIPC, tableToIPC } from '@uwdata/flechette'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
+import { readVariant } from '../../sql/transfer/parquet/variant.ts'
 
 async function open(): Promise<Database> {
   const db = await Database.open(':memory:')
@@ -254,6 +255,8 @@ test.each([
     '{"2020-01-02T00:00:00.000Z":{"0.3":{"0.7":0.3}}}',
   ],
   ["{a: 1, b: ['x']}::variant", 'jsonb', '{"a": 1, "b": ["x"]}'],
+  ['1234567890123456.78::decimal(18,2)::variant', 'json', '1234567890123456.78'],
+  [`map {'{"a":1}'::json: 1, '{"a":2}'::json: 2}`, 'json', '{"{\\"a\\":1}":1,"{\\"a\\":2}":2}'],
   ["['1', '2,3', NULL]", 'jsonb', '["1", "2,3", null]'],
   ['[true]', 'json', '[true]'],
   ["['a,b', 'NULL', NULL, '', 'c']", 'words', '{"a,b","NULL",NULL,"",c}'],
@@ -267,6 +270,63 @@ test.each([
 test.each(['date', 'timestamp'])('a %s that SQL does not have is refused', async (type) => {
   const file = await duckFile(`${type} '9000-01-01 (BC)' AS x`)
   await expect(readAs(type, file)).rejects.toMatchObject({ code: '22008' })
+})
+
+/** A value in DuckDB, and as JSON. */
+const VARIANTS = [
+  ['NULL', 'null'],
+  ['true', 'true'],
+  ['(-5)::tinyint', '-5'],
+  ['(-300)::smallint', '-300'],
+  ['70000', '70000'],
+  ['9007199254740993', '9007199254740993'],
+  ['0.1::double', '0.1'],
+  ['1.5::float', '1.5'],
+  ['(-0.05)::decimal(4,2)', '-0.05'],
+  ['1234567890123456.78::decimal(18,2)', '1234567890123456.78'],
+  ['(-12345678901234567890.123)::decimal(30,3)', '-12345678901234567890.123'],
+  ["date '1969-12-31'", '"1969-12-31T00:00:00.000Z"'],
+  ["timestamp '2020-01-02 03:04:05.123456'", '"2020-01-02T03:04:05.123456"'],
+  ["timestamptz '2020-01-02 03:04:05+02'", '"2020-01-02T01:04:05.000Z"'],
+  ["'A'::blob", '[65]'],
+  ["'🦊'", '"🦊"'],
+  ["repeat('é', 100)", `"${'é'.repeat(100)}"`],
+  ["'a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11'::uuid", '"a0eebc99-9c0b-4ef8-bb6d-6bb9bd380a11"'],
+  ['range(300)', JSON.stringify([...Array(300).keys()])],
+  ['{z: [1, NULL], a: {b: 0.25, c: NULL}, e: []}', '{"z":[1,null],"a":{"b":0.25,"c":null},"e":[]}'],
+  ['[{a: 1.5}, NULL]', '[{"a":1.5},null]'],
+]
+
+test('variants are read with every digit and member, shredded or not', async () => {
+  const db = await open()
+  await db.execute('CREATE TABLE t (x jsonb, expected text)')
+  const row = ([value, json]: string[]) => `SELECT (${value})::variant AS x, '${json}' AS expected`
+  const own = '{"__proto__":{"x":1},"y":2}'
+  // DuckDB shreds by the commonest type, and encodes the others.
+  const flags = Array(30).fill(['false', 'false'])
+  const objects = [
+    ['{a: 1, b: 2}', '{"a":1,"b":2}'],
+    ['{a: 2}', '{"a":2}'],
+    ['{a: [3], c: 4}', '{"a":[3],"c":4}'],
+  ]
+  for (const rows of [[...VARIANTS, ...flags, [`'${own}'::json`, own]], objects, ...VARIANTS.map((each) => [each])]) {
+    const file = await duckFile(`* FROM (${rows.map(row).join(' UNION ALL ')})`)
+    await db.execute('TRUNCATE t')
+    expect(await db.execute(`COPY t FROM '${file}' (FORMAT parquet)`)).toBe(rows.length)
+    expect(
+      await db.query("SELECT x::text, expected FROM t WHERE x IS DISTINCT FROM nullif(expected, 'null')::jsonb"),
+    ).toEqual([])
+  }
+})
+
+test('a variant that ends too early is refused', () => {
+  const [metadata, object] = [Buffer.from([1, 1, 0, 1, 97]), Buffer.from([2, 1, 0, 0, 2, 12, 7])]
+  const spelling = { decimal: String, date: String, timestamp: String }
+  expect(readVariant(metadata, object, spelling)).toEqual(new Map([['a', 7]]))
+  for (let end = 0; end < object.length; end++)
+    expect(() => readVariant(metadata, object.subarray(0, end), spelling)).toThrow('a VARIANT is damaged')
+  for (let end = 0; end < metadata.length; end++)
+    expect(() => readVariant(metadata.subarray(0, end), object, spelling)).toThrow('a VARIANT is damaged')
 })
 
 test('a map whose keys would all get one name is refused', async () => {

@@ -14,13 +14,15 @@ import { OID } from '../../types/oids.ts'
 import { decodeUtf8 } from '../../types/text/chars.ts'
 import { type Int64, Interval, Numeric, type Value } from '../../types/value.ts'
 import { EPOCH_DAYS, EPOCH_MICROS, INFINITE_DAYS, INFINITE_MICROS, unscaled, unsigned32 } from './forms.ts'
-import { elementsIn, jsonOf, rawLeavesOf } from './nested.ts'
+import { elementsIn, isNullVariant, isVariant, jsonOf, rawLeavesOf } from './nested.ts'
 
 /** `value` takes what lies in the file, never NULL; of a list, each element. */
 export interface Natural {
   readonly type: Oid
   readonly typmod: number
   readonly isList?: true
+  /** Of what the file has as a value. */
+  readonly isNull?: (raw: never) => boolean
   readonly value: (raw: never) => Value
 }
 
@@ -81,7 +83,10 @@ export function naturalOf(column: SchemaTree): {
     }
   }
   const inner = children.length === 1 && isListLike(column) ? elementOf(column) : undefined
-  if (inner === undefined) return { natural: as(OID.json, (raw) => jsonOf(raw, column)), leaves: rawLeavesOf(column) }
+  if (inner === undefined) {
+    const natural = as(OID.json, (raw) => jsonOf(raw, column))
+    return { natural: isVariant(column) ? { ...natural, isNull: isNullVariant } : natural, leaves: rawLeavesOf(column) }
+  }
   return { natural: { ...leafOf(inner), isList: true }, leaves: [inner] }
 }
 

@@ -8,12 +8,18 @@ import { decimalScale } from 'hyparquet/src/convert.js'
 import { isListLike, isMapLike } from 'hyparquet/src/schema.js'
 import { notSupported } from '../../types/error.ts'
 import { INFINITE_DAYS, INFINITE_MICROS, isUnsigned32, unscaled, unsigned32 } from './forms.ts'
+import { readVariant, type Spelling, type Variant } from './variant.ts'
 
 /** A leaf that is JSON already. */
 class JsonText {
   readonly text: string
   constructor(text: string) {
     this.text = text
+  }
+
+  /** As a map's key. */
+  toString(): string {
+    return this.text
   }
 }
 
@@ -34,12 +40,14 @@ const instant =
     return rest === 0n ? text : `${text.slice(0, -1)}${String(rest).padStart(3, '0')}Z`
   }
 
+const day = (days: number): string =>
+  Math.abs(days) === INFINITE_DAYS ? infinity(days) : new Date(days * 86_400_000).toISOString()
+
 export const PARSERS: Partial<ParquetParsers> = {
   timestampFromMilliseconds: instant(1000n),
   timestampFromMicroseconds: instant(1n),
   timestampFromNanoseconds: (raw) => raw,
-  dateFromDays: (days) =>
-    Math.abs(days) === INFINITE_DAYS ? infinity(days) : new Date(days * 86_400_000).toISOString(),
+  dateFromDays: day,
   stringFromBytes: (bytes) => decoder.decode(bytes),
   jsonFromBytes(bytes) {
     const text = decoder.decode(bytes)
@@ -53,17 +61,18 @@ const isDecimal = (element: SchemaElement): boolean =>
   element.converted_type === 'DECIMAL' || element.logical_type?.type === 'DECIMAL'
 const isRaw = (element: SchemaElement): boolean => isDecimal(element) || isUnsigned32(element)
 /** Its values do not have the shape of its schema. */
-const isVariant = ({ element }: SchemaTree): boolean => element.logical_type?.type === 'VARIANT'
+export const isVariant = ({ element }: SchemaTree): boolean => element.logical_type?.type === 'VARIANT'
 
-/** The leaves that `jsonOf` wants as they lie in the file. */
+/** The leaves and variants that `jsonOf` wants as they lie in the file. */
 export function rawLeavesOf(tree: SchemaTree): SchemaElement[] {
-  if (isVariant(tree)) return []
+  if (isVariant(tree)) return [tree.element, ...tree.children.flatMap(rawLeavesOf)]
   return isRaw(tree.element) ? [tree.element] : tree.children.flatMap(rawLeavesOf)
 }
 
 export function jsonOf(value: unknown, tree: SchemaTree | undefined): string {
   if (value === null || value === undefined) return 'null'
-  if (tree !== undefined && isVariant(tree)) return jsonOf(value, undefined)
+  if (tree !== undefined && isVariant(tree) && !Array.isArray(value))
+    return jsonOf(unshredded(value as Shredded, tree, (value as { metadata: Uint8Array }).metadata), undefined)
   if (Array.isArray(value)) {
     const inner = tree && elementsIn(tree)
     return `[${value.map((each) => jsonOf(each, inner)).join(',')}]`
@@ -87,11 +96,42 @@ export function elementsIn(tree: SchemaTree): SchemaTree {
   return repeated.children[0] ?? repeated
 }
 
+/** A variant, or a part of one: encoded, in a column of its own type, or an object with some members in each. */
+interface Shredded {
+  readonly value?: Uint8Array | null
+  readonly typed_value?: unknown
+}
+
+/** DuckDB writes NULL so: as a value whose header is zero. */
+export const isNullVariant = ({ value, typed_value: typed }: Shredded): boolean =>
+  (typed === null || typed === undefined) && !value?.[0]
+
+const SPELLING: Spelling<JsonText | string> = {
+  decimal: (number, scale) => new JsonText(decimalOf(number, scale)),
+  date: day,
+  timestamp: (micros, isInUtc) => instant(1n)(micros).replace(/Z$/, isInUtc ? 'Z' : ''),
+}
+
+/** undefined: it is missing. */
+function unshredded(part: Shredded | null, tree: SchemaTree, metadata: Uint8Array): Variant<JsonText> | undefined {
+  const rest = part?.value ? readVariant(metadata, part.value, SPELLING) : undefined
+  const typed = part?.typed_value
+  if (typed === null || typed === undefined) return rest
+  const own = tree.children.find(({ element }) => element.name === 'typed_value')!
+  if (own.children.length === 0) return new JsonText(jsonOf(typed, own))
+  if (Array.isArray(typed)) return typed.map((each) => unshredded(each, elementsIn(own), metadata) ?? null)
+  const members = rest instanceof Map ? rest : new Map<string, Variant<JsonText>>()
+  for (const field of own.children) {
+    const member = unshredded((typed as Record<string, Shredded>)[field.element.name]!, field, metadata)
+    if (member !== undefined) members.set(field.element.name, member)
+  }
+  return members
+}
+
 function objectOf(object: object, tree: SchemaTree | undefined): string {
   const [keys, values] = tree !== undefined && isMapLike(tree) ? tree.children[0]!.children : []
-  const members = Object.entries(object).flatMap(([name, value]) => {
-    // Only a variant can lack a member.
-    if (value === undefined && tree === undefined) return []
+  const entries: [string, unknown][] = object instanceof Map ? [...object] : Object.entries(object)
+  const members = entries.map(([name, value]) => {
     const inner = values ?? tree?.children.find(({ element }) => element.name === name)
     return `${JSON.stringify(keys === undefined ? name : keyOf(name, keys.element))}:${jsonOf(value, inner)}`
   })
@@ -110,11 +150,13 @@ function keyOf(name: string, element: SchemaElement): string {
 const withItsZone = (text: string, { logical_type: logical }: SchemaElement): string =>
   logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC ? text.replace(/Z$/, '') : text
 
-/** Without trailing zeros behind the point. */
 function numberOf(raw: Uint8Array | number | bigint, element: SchemaElement): string {
   const number = unscaled(raw)
-  if (!isDecimal(element)) return String(unsigned32(number))
-  const scale = decimalScale(element)
+  return isDecimal(element) ? decimalOf(number, decimalScale(element)) : String(unsigned32(number))
+}
+
+/** Without trailing zeros behind the point. */
+function decimalOf(number: bigint, scale: number): string {
   const digits = String(number < 0n ? -number : number).padStart(scale + 1, '0')
   const point = digits.length - scale
   return `${number < 0n ? '-' : ''}${digits.slice(0, point)}${`.${digits.slice(point)}`.replace(/\.?0*$/, '')}`

@@ -221,7 +221,7 @@ function taking(natural: Natural, { type, typmod }: CopyColumn, context: TypeCon
   const orNull =
     (take: (raw: unknown) => Value) =>
     (raw: unknown): Value => {
-      if (!isNull(raw)) return take(raw)
+      if (!isNull(raw) && natural.isNull?.(raw as never) !== true) return take(raw)
       type.checkNull?.(context)
       return null
     }
