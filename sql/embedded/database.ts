@@ -406,10 +406,10 @@ class Node implements EmbeddedDatabase, Server {
       }
       const kept = [...this.backends.values()].flatMap(({ transaction }) => transaction.kept ?? [])
       if (kept.length > 0) this.sweepSoon()
-      const open = this.vectors.list()
+      const open = this.vectors.specs()
       if (open.length === 0) return
       const present = new Set(Array.from(vectorSpecs(this.catalogs), ({ prefix }) => prefix))
-      for (const { spec } of open)
+      for (const spec of open)
         if (!present.has(spec.prefix) && !kept.some((catalog) => hasIndex(catalog, spec)))
           this.vectors.drop(spec.prefix)
     }, SWEEP_MS).unref()

@@ -174,6 +174,8 @@ export interface VectorIndexes {
   vacuum(prefix: Key): Promise<void>
   /** At the start of a server: loads these in the background, and removes checkpoints of indexes that are not among them. */
   start(specs: Iterable<VectorIndexSpec>): void
+  /** Of those that are open, and of those that wait to be loaded. */
+  specs(): readonly VectorIndexSpec[]
   list(): readonly VectorIndex[]
   /** Leaves checkpoints of what has changed. */
   close(): Promise<void>

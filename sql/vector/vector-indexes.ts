@@ -214,6 +214,10 @@ class Registry implements VectorIndexes {
     }
   }
 
+  specs(): readonly VectorIndexSpec[] {
+    return [...this.list().map(({ spec }) => spec), ...this.#waiting.values()]
+  }
+
   list(): readonly VectorIndex[] {
     return [...this.#open.values()]
   }
