@@ -2,21 +2,24 @@
 import { OID } from '../sql/types/oids.ts'
 
 const VECTORS: ReadonlySet<number | undefined> = new Set([OID.vector, OID.halfvec])
+const VECTOR_ARRAYS: ReadonlySet<number | undefined> = new Set([OID.vectorArray, OID.halfvecArray])
 
 export function textOf(value: unknown, type: number | undefined): string | null {
   if (value === null || value === undefined) return null
   if (value instanceof Date) return instantOf(value)
-  if (value instanceof Uint8Array) return `\\x${Buffer.from(value).toString('hex')}`
+  if (value instanceof Uint8Array || value instanceof DataView || (type === OID.bytea && ArrayBuffer.isView(value)))
+    return `\\x${Buffer.from(new Uint8Array(value.buffer, value.byteOffset, value.byteLength)).toString('hex')}`
   if (Array.isArray(value) || ArrayBuffer.isView(value)) {
     const items = Array.from(value as unknown as ArrayLike<unknown>)
-    return VECTORS.has(type) ? `[${items.join(',')}]` : `{${items.map(elementOf).join(',')}}`
+    if (VECTORS.has(type)) return `[${items.join(',')}]`
+    return `{${items.map((item) => elementOf(item, VECTOR_ARRAYS.has(type) ? OID.vector : undefined)).join(',')}}`
   }
   return typeof value === 'object' ? JSON.stringify(value) : String(value)
 }
 
-function elementOf(value: unknown): string {
-  if (Array.isArray(value)) return textOf(value, undefined)!
-  const text = textOf(value, undefined)
+function elementOf(value: unknown, type: number | undefined): string {
+  if (Array.isArray(value) && type === undefined) return textOf(value, undefined)!
+  const text = textOf(value, type)
   return text === null ? 'NULL' : `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 

@@ -329,6 +329,16 @@ test('a variant that ends too early is refused', () => {
     expect(() => readVariant(metadata.subarray(0, end), object, spelling)).toThrow('a VARIANT is damaged')
 })
 
+test('a time in UTC keeps its moment, whatever the zone of the session', async () => {
+  const db = await open()
+  const file = await duckFile(
+    "'12:00:00+05'::timetz AS one, ['12:00:00+05'::timetz] AS list, '12:00:00'::time AS local",
+  )
+  await db.execute(`CREATE TABLE t (one timetz, list timetz[], local timetz);
+    SET timezone = 'Asia/Tokyo'; COPY t FROM '${file}' (FORMAT parquet)`)
+  expect(await db.query('SELECT t::text FROM t')).toEqual([{ t: '(07:00:00+00,{07:00:00+00},12:00:00+09)' }])
+})
+
 test('a map whose keys would all get one name is refused', async () => {
   const file = await duckFile("map {{x: 1}: 'a', {x: 2}: 'b'} AS x")
   await expect(readAs('json', file)).rejects.toMatchObject({ code: '0A000' })

@@ -129,6 +129,13 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     expect([...sent.scripts.values()].reduce((sum, bytes) => sum + bytes, 0)).toBeLessThan(940_000)
   }, 60_000)
 
+  test('typed arrays are bytes or vectors, as they are wanted', async () => {
+    const rows =
+      await inPage(`return await viewer.query('SELECT $1::bytea::text AS bytes, $2::vector[]::text AS vectors',
+      [new Float32Array([1, 2]), [[1, 2], new Float32Array([3, 4])]])`)
+    expect(rows).toEqual([{ bytes: '\\x0000803f00000040', vectors: '{"[1,2]","[3,4]"}' }])
+  })
+
   test('queries are those of a server', async () => {
     const rows = await inPage(`return [
       await viewer.query('SELECT category, count(*)::int FROM products WHERE tags ?? ? GROUP BY 1 ORDER BY 1', ['new']),

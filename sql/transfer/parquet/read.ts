@@ -16,6 +16,7 @@ import {
   type SchemaElement,
 } from 'hyparquet'
 import { getSchemaPath } from 'hyparquet/src/schema.js'
+import type { Oid } from '../../../storage/keys/brand.ts'
 import type { MutableRow } from '../../executor/operator.ts'
 import { type SqlError, sqlError } from '../../types/error.ts'
 import { jsonWriter } from '../../types/json/convert.ts'
@@ -123,8 +124,12 @@ export async function* parquetRows(
   checkNames(table, columns, names, isChosen)
   const sources = columns.map(({ name }) => tree.children[names.indexOf(name)]!)
   const read = sources.map((source, i) => {
-    const { natural } = naturalOf(source)
-    const mayBeDuration = natural.type === OID.int8 && holdsIntervals(columns[i]!.type, context)
+    const { natural, leaves } = naturalOf(source)
+    const held = innermost(columns[i]!.type, context)
+    const logical = leaves[0]?.logical_type
+    if (held === OID.timetz && natural.type === OID.time && logical?.type === 'TIME' && logical.isAdjustedToUTC)
+      return inUtc(natural, context)
+    const mayBeDuration = natural.type === OID.int8 && held === OID.interval
     return mayBeDuration ? withUnit(natural, metadata, tree.children.indexOf(source)) : natural
   })
   const takes = columns.map((column, i) => taking(read[i]!, column, context))
@@ -162,10 +167,18 @@ export async function* parquetRows(
   }
 }
 
-function holdsIntervals(type: Type, context: TypeContext): boolean {
+/** Beneath domains and arrays. */
+function innermost(type: Type, context: TypeContext): Oid {
   const inner = type.baseOid ?? (isPlainArray(type) ? type.elementOid : undefined)
-  return inner === undefined ? type.oid === OID.interval : holdsIntervals(context.type(inner), context)
+  return inner === undefined ? type.oid : innermost(context.type(inner), context)
 }
+
+/** As text, a time would get the session's offset. */
+const inUtc = (times: Natural, context: TypeContext): Natural => ({
+  ...times,
+  type: OID.text,
+  value: (raw) => `${context.type(OID.time).output(times.value(raw), context)}+00`,
+})
 
 /** As text, any integer would be so many seconds. */
 function withUnit(integers: Natural, metadata: FileMetaData, place: number): Natural {
