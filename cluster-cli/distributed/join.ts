@@ -4,6 +4,7 @@
  */
 import { basename, resolve } from 'node:path'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
+import type { Address } from '../../server/cluster/store/copy.ts'
 import { sqlPortAt } from '../../server/cluster/store/seed.ts'
 import { readConfig } from '../../server/config/config.ts'
 import { isHere } from '../../server/connect.ts'
@@ -12,11 +13,7 @@ import { addressOf, connected, replicationStatus } from '../replication/replicat
 
 const PATIENCE_MS = 2000
 
-interface Seed {
-  readonly host: string
-  readonly port: number
-  readonly user: string
-}
+const user = (): string => process.env.PGUSER ?? 'postgres'
 
 export async function joinArguments(
   seed: string,
@@ -26,15 +23,9 @@ export async function joinArguments(
   const args = ['--mode', 'replica', '--primary', seed, ...given]
   const config = readConfig(args, process.env, '')
   if ('text' in config || config.primary === undefined || !isHere(config.primary.host)) return args
-  const { host, port: seedPort } = config.primary
-  // Where the seed cannot be asked, the server waits for it or says why not.
-  const seedAt = async (): Promise<Seed> => ({
-    host,
-    port: await sqlPortAt(host, seedPort).catch(() => 5432),
-    user: process.env.PGUSER ?? 'postgres',
-  })
+  const { primary } = config
   const known = readIdentity(resolve(config.data))
-  if (known === undefined && (await isDistributed(await seedAt())) === false)
+  if (known === undefined && (await isDistributed(primary)) === false)
     warn(
       `${seed} is no distributed cluster: this node becomes its replica. If that was not meant, take it out again with alopex-cli replication remove`,
     )
@@ -43,26 +34,34 @@ export async function joinArguments(
   if (config.name === undefined && /^node\d+$/.test(name)) args.push('--name', name)
   const isPortGiven = config.port !== 5432 || given.some((word) => /(^|=|-p)5432$/.test(word))
   if (isPortGiven || process.env.ALOPEX_PORT === '5432') return args
-  const port = known?.clientPort ?? (await freePortAbove(await seedAt()))
+  const port = known?.clientPort ?? (await freePortAbove(primary))
   return [...args, '--port', `${port}`]
 }
 
-/** undefined: it cannot be asked. */
-const isDistributed = (seed: Seed): Promise<boolean | undefined> =>
-  connected({ ...seed, connectionTimeoutMillis: PATIENCE_MS, query_timeout: PATIENCE_MS }, (client) =>
-    client.query<{ is: boolean }>('select alopex_is_distributed() as is'),
-  ).then(
-    ({ rows }) => rows[0]?.is,
-    () => undefined,
-  )
+/** undefined: it cannot be asked, and the server will wait for it or say why not. */
+async function isDistributed({ host, port: seed }: Address): Promise<boolean | undefined> {
+  const patience = { connectionTimeoutMillis: PATIENCE_MS, query_timeout: PATIENCE_MS }
+  const ask = (port: number) =>
+    connected({ host, port, user: user(), ...patience }, (client) =>
+      client.query<{ is: boolean }>('select alopex_is_distributed() as is'),
+    )
+  return await sqlPortAt(host, seed)
+    .then(ask)
+    .then(
+      ({ rows }) => rows[0]?.is,
+      () => undefined,
+    )
+}
 
-async function freePortAbove(seed: Seed): Promise<number> {
-  const nodes = await replicationStatus(seed).then(
+async function freePortAbove({ host, port: seed }: Address): Promise<number> {
+  // Where the seed cannot be asked, the server waits for it or says why not.
+  const port = await sqlPortAt(host, seed).catch(() => 5432)
+  const nodes = await replicationStatus({ host, port, user: user() }).then(
     (status) => status.nodes,
     () => [],
   )
   const taken = new Set(nodes.map(({ address }) => addressOf(address).port))
-  let free = await freePortFrom(seed.port + 1)
+  let free = await freePortFrom(port + 1)
   while (taken.has(free)) free = await freePortFrom(free + 1)
   return free
 }
