@@ -149,7 +149,7 @@ export interface ViewAccess {
 }
 
 /** A character position, from 1, for a byte offset into `source`. */
-function positionOf(source: string, location: number | undefined): number | undefined {
+export function positionOf(source: string, location: number | undefined): number | undefined {
   if (location === undefined || location < 0) return undefined
   // Most statements are ASCII, where bytes are characters.
   let bytes = 0

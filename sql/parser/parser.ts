@@ -16,7 +16,6 @@ import { type Failure, type Grammar, openGrammar, readTree } from './grammar.js'
 import { disguiseLaterWords } from './later-words.js'
 import { compiled, factory, factoryFile } from './library.ts'
 import { LONG_TEXT, ParserThread, type Tree } from './parser-thread.ts'
-import { refuseStrayParameters } from './stray-parameters.ts'
 
 export interface ParsedStatement {
   readonly node: Node
@@ -145,17 +144,14 @@ function normalizedBy(module: Grammar, sql: string): string | undefined {
 function split(sql: string, { stmts: statements = [] }: Tree): ParsedStatement[] {
   if (statements.length === 1) {
     const only = statements[0]!
-    if (only.stmt_location === undefined && only.stmt_len === undefined) {
-      refuseStrayParameters(only.stmt!, sql, () => '')
+    if (only.stmt_location === undefined && only.stmt_len === undefined)
       return [{ node: only.stmt!, text: sql, location: 0 }]
-    }
   }
   const bytes = Buffer.from(sql)
   return statements.map((statement) => {
     const from = statement.stmt_location ?? 0
     const length = statement.stmt_len ?? 0
     const text = bytes.toString('utf8', from, length === 0 ? bytes.length : from + length)
-    refuseStrayParameters(statement.stmt!, text, () => bytes.toString('utf8', 0, from))
     return { node: statement.stmt!, text: text.trimStart(), location: from }
   })
 }

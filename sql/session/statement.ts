@@ -52,6 +52,7 @@ import { selectInto } from './select-into.ts'
 import type { Field } from './session.ts'
 import { DISABLED_RULES, rulesIn } from './settings/planner.ts'
 import type { SessionSettings } from './settings/settings.ts'
+import { refuseStrayParameters } from './stray-parameters.ts'
 
 /** Plans a statement may have by its parameters' values. */
 const VARIANTS_MAX = 20
@@ -160,6 +161,7 @@ const CONSTANT_BYTES_MAX = 256 << 10
 export const isQueryNode = (node: Node): boolean => isQuery(node) && catalogEditOf(node) === undefined
 
 export function makeStatement(parsed: Node, text: string, source: string, types: readonly Oid[]): Statement {
+  refuseStrayParameters(parsed, source)
   const node = selectInto(parsed)
   return {
     node,

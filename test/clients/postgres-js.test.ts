@@ -158,12 +158,30 @@ test('a prepared statement goes on after its table has changed', async () => {
   expect([...(await read())]).toEqual([{ id: 1, eggs: 3 }])
 })
 
-test('a value where none can stand is refused as in PostgreSQL, and changes nothing', async () => {
+test('a value where none can stand is refused as in PostgreSQL', async () => {
   const codeOf = (query: Promise<unknown>) => query.catch(({ code }) => code)
-  await sql`create table seen as select now() - i * interval '1 day' as at from generate_series(1, 100) i`
-  expect(await codeOf(sql`delete from seen where at < now() - interval ${'30'} day`)).toBe('42601')
   expect(await codeOf(sql`alter role postgres password ${'new'}`)).toBe('42601')
   expect(await codeOf(sql`notify birds, ${'wren'}`)).toBe('42601')
   expect(await codeOf(sql`alter table bird alter wings set default ${4}`)).toBe('42P18')
-  expect([...(await sql`select count(*)::int from seen`)]).toEqual([{ count: 100 }])
+})
+
+// PostgreSQL has a syntax error here; earlier releases took it.
+test('a value before the unit of an interval is read as a literal is', async (context) => {
+  if (server.kind === 'postgres') context.skip()
+  for (const [value, unit] of [
+    ['30', 'day'],
+    ['30 days 4 hours', 'day'],
+    ['3600', 'hour'],
+    ['1:30', 'minute to second(1)'],
+    ['2.55', 'second(1)'],
+  ] as const) {
+    const [row] = await sql.unsafe(`select interval $1 ${unit} as given, interval '${value}' ${unit} as written`, [
+      value,
+    ])
+    expect(row!.given).toBe(row!.written)
+  }
+  await sql.unsafe('create function days(text) returns interval return interval $1 day')
+  const [printed] = await sql`select pg_get_functiondef('days'::regproc) as definition`
+  await sql.unsafe(printed!.definition)
+  expect([...(await sql`select days('30')::text, days(null) as none`)]).toEqual([{ days: '30 days', none: null }])
 })

@@ -70,7 +70,7 @@ const POLYMORPHIC = new Set<Oid>([
 ]) // prettier-ignore
 export const isPolymorphic = (type: Oid): boolean => POLYMORPHIC.has(type)
 
-const isString = (b: BindContext, type: Oid): boolean => b.catalog.typeRow(type)?.category === 'S'
+export const isString = (b: BindContext, type: Oid): boolean => b.catalog.typeRow(type)?.category === 'S'
 
 /** How `source` becomes `target`; 'none' when it does not in this context. */
 export function findPathway(b: BindContext, target: Oid, source: Oid, context: CoercionContext): Pathway {

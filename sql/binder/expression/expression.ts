@@ -7,6 +7,7 @@ import type { A_Expr, BoolExpr, CaseExpr, Node, SQLValueFunctionOp, TypeCast } f
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { namedRow } from '../../catalog/types/collations.ts'
 import { tagOf } from '../../parser/parser.ts'
+import { functionCall } from '../../plan/calls.ts'
 import { collationPart } from '../../plan/collation.ts'
 import type { Expression, SqlValueOp } from '../../plan/expression.ts'
 import { mapMany, passNode } from '../../types/deadline.ts'
@@ -40,6 +41,7 @@ import {
   commonTypmod,
   findPathway,
   isPolymorphic,
+  isString,
   parentTable,
   selectCommonType,
   settleUnknown,
@@ -246,15 +248,23 @@ export function findCollation(b: BindContext, names: readonly string[], location
   throw errorAt(b, '42704', `collation "${names.join('.')}" for encoding "UTF8" does not exist`, location)
 }
 
+const INTERVAL_IN = oid(1160)
+/** The upper half of a modifier that names none. */
+const ALL_UNITS = 0x7fff
+
+/** As the literal in INTERVAL '30' DAY is read. */
+function readInUnit(b: BindContext, given: Expression, typmod: number): Expression {
+  const text = coerceTo(b, coerceTo(b, given, OID.text, -1, 'explicit', 'cast'), OID.cstring, -1, 'explicit', 'cast')
+  const constant = (value: number, type: Oid): Expression => ({ kind: 'const', value, type, typmod: -1 })
+  const read = functionCall(INTERVAL_IN, OID.interval, text, constant(0, OID.oid), constant(typmod, OID.int4))
+  return coerceTo(b, read, OID.interval, typmod, 'explicit', 'cast')
+}
+
 function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   const target = resolveTypeName(b, node.typeName!)
   if (target.setOf) throw errorAt(b, '42601', 'cannot cast to setof', node.location)
   const element = elementType(b, target.type)
   const arg = node.arg!
-  // The grammar takes INTERVAL $1 DAY for a cast, which would read 30 as seconds and round them to no days.
-  const hasUnit = target.type === OID.interval && node.typeName!.typmods?.length === 1
-  if (hasUnit && 'ParamRef' in arg && node.location === -1 && b.routine?.isKept !== true)
-    throw errorAt(b, '42601', `syntax error at or near "$${arg.ParamRef.number}"`, arg.ParamRef.location)
   const inner =
     'A_ArrayExpr' in arg && element !== 0
       ? bindArray(
@@ -267,6 +277,10 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
         )
       : bindExpression(b, scope, arg)
   const location = locationOf(arg) ?? node.location
+  // The grammar takes INTERVAL $1 DAY for a cast, which would read 30 as seconds and round them to no days.
+  const hasUnit = target.type === OID.interval && target.typmod >= 0 && target.typmod >> 16 !== ALL_UNITS
+  if (hasUnit && node.location === -1 && 'ParamRef' in arg && (inner.type === OID.unknown || isString(b, inner.type)))
+    return readInUnit(b, inner, target.typmod)
   if (
     inner.type !== OID.unknown &&
     !castable(b, inner, target.type) &&

@@ -1,6 +1,7 @@
 /** System tables about everything but relations: types, functions, operators, schemas, roles, databases, comments, extensions. */
 
 import { type Oid, oid } from '../../../storage/keys/brand.ts'
+import { OID } from '../../types/oids.ts'
 import { ArrayValue } from '../../types/value.ts'
 import type { FunctionRow, TypeRow } from '../catalog.ts'
 import { isSharedClass } from '../classes.ts'
@@ -78,11 +79,15 @@ const TYPE_ANALYZE: Readonly<Record<string, number>> = { array: 3816, r: 3916, m
 /** A domain is printed by its base type's functions. */
 function outputFunctions(view: CatalogView, type: Oid): { readonly output: number; readonly send: number } {
   const row = view.typeRow(type)
-  const ofKind = row && TYPE_FUNCTIONS[row.isArray ? 'array' : row.kind]
-  if (ofKind !== undefined) return { output: functionOid(view, ofKind[1]), send: functionOid(view, ofKind[3]) }
   const prefix = row?.name ?? ''
   const first = (...names: string[]): number =>
     names.map((name) => functionOid(view, name)).find((found) => found !== 0) ?? 0
+  // oidvector and int2vector are arrays with functions of their own.
+  const ofKind =
+    row === undefined || type === OID.oidvector || type === OID.int2vector
+      ? undefined
+      : TYPE_FUNCTIONS[row.isArray ? 'array' : row.kind]
+  if (ofKind !== undefined) return { output: first(ofKind[1]), send: first(ofKind[3]) }
   return { output: first(`${prefix}out`, `${prefix}_out`), send: first(`${prefix}send`, `${prefix}_send`) }
 }
 

@@ -171,7 +171,7 @@ export function* dynamic<F extends Asking>(
   const records = types.includes(OID.record) ? { variables: recordsAmong(values) } : {}
   for (const { node, text: own } of parsed) {
     renew(frame)
-    const made = { ...makeStatement(node, own, text, types), ...records }
+    const made = { ...inText(fragment, () => makeStatement(node, own, text, types)), ...records }
     const make = (): Planned<F> => {
       const b = { ...bindContext(frame.session, text, types, true), transitions: frame.transitions, ...records }
       const isKept = isShareable && parsed.length === 1 && comesAgain(text)

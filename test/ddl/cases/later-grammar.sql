@@ -1,11 +1,6 @@
 -- A parameter where a constant has to be written out is a syntax error, and changes nothing.
-create table lg as select i as id, now() - i * interval '1 day' as ts from generate_series(1, 100) i;
-prepare d as delete from lg where ts < now() - interval $1 day;
-prepare d as delete from lg where ts < now() - interval $1 hour to minute;
-create function purge(text) returns void language sql as 'delete from lg where ts < now() - interval $1 month';
 prepare cast_to_days as select $1::interval day, cast($1 as interval hour);
 execute cast_to_days('3 days 4 hours');
-select count(*) from lg;
 begin;
 create role later_grammar login password 'old$1';
 savepoint s;
@@ -16,7 +11,7 @@ rollback to s;
 select rolpassword is null from pg_authid where rolname = 'later_grammar';
 rollback;
 create role later_grammar password $1;
-create function tell(text) returns void language plpgsql as $$ begin notify c, $1; end $$;
+do $$ begin execute 'notify c, $1' using 'x'; end $$;
 notify c, $12;
 notify c$1, '$1';
 notify c, $x$ $1 $x$;
@@ -39,6 +34,7 @@ create domain d_ints as int[];
 create domain d_range as int4range;
 create domain d_ranges as int4multirange;
 create domain d_number as numeric;
+create domain d_oids as oidvector;
 select typname, typoutput, typsend from pg_type where typname like 'd\_%' order by 1;
 -- An error in a kept expression has no place in the statement.
 create table u (f int check (f in (0, 1)));
