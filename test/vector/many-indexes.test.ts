@@ -50,7 +50,7 @@ test('a replica forgets indexes that are dropped while they wait to be loaded', 
   const replica = await start('replica', '--mode', 'read-replica', ...following(primary))
   await expect.poll(() => checkpoints(replica), { timeout: 60_000 }).toBe(TENANTS)
   await replica.stop()
-  await ask(primary, `drop table ${tenants.slice(-10).map((i) => `t${i}`)}`)
   await replica.start()
+  await ask(primary, `drop table ${tenants.slice(-10).map((i) => `t${i}`)}`)
   await expect.poll(() => checkpoints(replica), { timeout: 30_000 }).toBe(TENANTS - 10)
 })
