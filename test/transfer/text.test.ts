@@ -498,3 +498,8 @@ test('a row that lacks cells is named', async () => {
   expect(await said('a,b,c\n1,2,3\n4,5')).toContain('as in a file that was cut off, get NULLs: 1, in line 3')
   expect(await said('a,b,c\n1,2,3\n4,5,\n')).not.toContain('cut off')
 })
+
+test('a debt is a number wherever its minus stands', async () => {
+  const { rows } = await load('id,amount\n1,-$5.00\n2,"($1,200.50)"\n3,$-7\n4,$ (8.25)\n5,$9\n')
+  expect(rows).toEqual(['(1,-5.00)', '(2,-1200.50)', '(3,-7)', '(4,-8.25)', '(5,9)'])
+})

@@ -43,7 +43,8 @@ export function numberOf(cell: string, decimal: Decimal): string | undefined {
   let text = narrowed(cell).trim().replaceAll(CURRENCY, '').replace('−', '-')
   if (/^\(.*\)$/.test(text)) text = `-${text.slice(1, -1)}`
   else if (/^\d.*-$/.test(text)) text = `-${text.slice(0, -1)}`
-  text = text.replaceAll(CURRENCY, '')
+  // The minus may stand before the currency: -$5, ($5).
+  text = text.replace(/^(-?)(.*)$/s, (_, sign: string, rest: string) => sign + rest.replaceAll(CURRENCY, ''))
   if (!/^-?[.,]?\d/.test(text) || !NUMBERS[decimal].test(text) || /^-?0\d/.test(text)) return undefined
   const bare = text.replaceAll(decimal === '.' ? /[, \u00a0\u202f'\u2019]/gu : /[. \u00a0\u202f'\u2019]/gu, '')
   return bare.replace(',', '.')
