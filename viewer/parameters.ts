@@ -12,14 +12,16 @@ export function textOf(value: unknown, type: number | undefined): string | null 
   if (Array.isArray(value) || ArrayBuffer.isView(value)) {
     const items = Array.from(value as unknown as ArrayLike<unknown>)
     if (VECTORS.has(type)) return `[${items.join(',')}]`
-    return `{${items.map((item) => elementOf(item, VECTOR_ARRAYS.has(type) ? OID.vector : undefined)).join(',')}}`
+    return `{${items.map((item) => elementOf(item, type)).join(',')}}`
   }
   return typeof value === 'object' ? JSON.stringify(value) : String(value)
 }
 
-function elementOf(value: unknown, type: number | undefined): string {
-  if (Array.isArray(value) && type === undefined) return textOf(value, undefined)!
-  const text = textOf(value, type)
+function elementOf(value: unknown, arrayType: number | undefined): string {
+  const hasNumbers = Array.isArray(value) ? typeof value[0] === 'number' : ArrayBuffer.isView(value)
+  const isVector = hasNumbers && VECTOR_ARRAYS.has(arrayType)
+  if (Array.isArray(value) && !isVector) return textOf(value, arrayType)!
+  const text = textOf(value, isVector ? OID.vector : undefined)
   return text === null ? 'NULL' : `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 

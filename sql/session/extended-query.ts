@@ -10,6 +10,7 @@ import { relationLock } from '../catalog/lock-names.ts'
 import { Suspend } from '../executor/suspend.ts'
 import { type ParsedStatement, parseQuery } from '../parser/parser.ts'
 import { insufficientData, SqlError, sqlError } from '../types/error.ts'
+import { OID } from '../types/oids.ts'
 import { decodeUtf8 } from '../types/text/chars.ts'
 import type { Value } from '../types/value.ts'
 import type { Backend } from './backend.ts'
@@ -22,8 +23,10 @@ import { type Field, type Format, type MaybePromise, type Sink, wrongCount } fro
 import {
   bindContext,
   changedResult,
+  inputModifier,
   isQueryNode,
   makeStatement,
+  type ParameterUnits,
   type PreparedQuery,
   parameterTypesIn,
   prepareQuery,
@@ -151,11 +154,12 @@ export class ExtendedQuery implements NamedQueries {
     this.#session.ensureTransaction()
     if (!('CallStmt' in inner)) {
       const query = makeStatement(inner, text, source, givenTypes)
-      return { ...statement, givenTypes: this.#settled(prepareQuery(this.#session, query, true)).parameterTypes }
+      const { parameterTypes, parameterUnits } = this.#settled(prepareQuery(this.#session, query, true))
+      return { ...statement, givenTypes: parameterTypes, parameterUnits }
     }
     const b = bindContext(this.#session, source, givenTypes, false)
     bindProcedureCall(b, inner.CallStmt.funccall!)
-    return { ...statement, givenTypes: parameterTypesIn(b) }
+    return { ...statement, givenTypes: parameterTypesIn(b), parameterUnits: b.parameterUnits }
   }
 
   /** What has no name runs at once: it needs no copy of how it was read. */
@@ -236,13 +240,13 @@ export class ExtendedQuery implements NamedQueries {
         this.#session.ensureTransaction()
         prepared = this.#settled(this.preparedQuery(name))
         statement = named.statement
-        parameters = this.#parameters(prepared.parameterTypes, formats, values, name)
+        parameters = this.#parameters(prepared.parameterTypes, prepared.parameterUnits, formats, values, name)
         refuseFailed(prepared)
         if (prepared.peeks.length > 0 && searchesVectors(this.#session.catalog, prepared)) {
           statement = variantFor(this.#session, statement, prepared, parameters)
           prepared = statement.prepared ?? prepared
         }
-      } else parameters = this.#parameters(statement.givenTypes, formats, values, name)
+      } else parameters = this.#parameters(statement.givenTypes, statement.parameterUnits, formats, values, name)
       const columns = prepared?.fields?.length
       if (resultFormats.length > 1 && columns !== undefined && resultFormats.length !== columns)
         throw sqlError(
@@ -274,6 +278,7 @@ export class ExtendedQuery implements NamedQueries {
 
   #parameters(
     types: readonly Oid[],
+    units: ParameterUnits,
     formats: readonly Format[],
     values: readonly (Buffer | null)[],
     name: string,
@@ -292,16 +297,18 @@ export class ExtendedQuery implements NamedQueries {
       const format = formats.length === 0 ? 0 : formats.length === 1 ? formats[0]! : formats[i]!
       result.push(
         value.length < LONG_PARAMETER_BYTES
-          ? this.#parameter(types[i]!, format, value, i + 1)
+          ? this.#parameter(types[i]!, format, value, i + 1, units)
           : this.#longParameter(types[i]!, format, value, i + 1),
       )
     }
     return result
   }
 
-  #parameter(type: Oid, format: Format, bytes: Buffer, number: number): Value {
+  #parameter(type: Oid, format: Format, bytes: Buffer, number: number, units?: ParameterUnits): Value {
     if (format === 1) return this.#receive(type, bytes, number)
-    return this.#session.catalog.type(type).input(decodeUtf8(bytes), -1, this.#session.context)
+    const text = decodeUtf8(bytes)
+    const modifier = type === OID.interval ? inputModifier(units, number, text) : -1
+    return this.#session.catalog.type(type).input(text, modifier, this.#session.context)
   }
 
   /** A document of some megabytes takes a second to read: others are answered meanwhile. */

@@ -74,6 +74,7 @@ export interface PreparedQuery {
   /** The shortest way, for a look-up of one row. */
   readonly point: PointRead | undefined
   readonly parameterTypes: readonly Oid[]
+  readonly parameterUnits: ParameterUnits
   readonly relationsUsed: ReadonlySet<Oid>
   readonly accesses: Accesses
   readonly viewAccesses: readonly ViewAccess[]
@@ -116,6 +117,8 @@ export interface Statement {
   /** The whole string the locations in `node` count from. */
   readonly source: string
   readonly givenTypes: readonly Oid[]
+  /** Of the query or call inside a statement that is no query itself. */
+  readonly parameterUnits?: ParameterUnits
   /** Names for its parameters: PL/pgSQL's variables. */
   readonly variables?: NonNullable<BindContext['variables']>
   /** The same for a statement of an SQL function. */
@@ -220,6 +223,7 @@ export function bindContext(
     source,
     parameters: [...types],
     parametersFixed: fixed,
+    parameterUnits: new Map(),
     dependsOnSettings: false,
     dependsOnClock: false,
     relationsUsed: new Set(),
@@ -437,6 +441,7 @@ export function planQuery(
     isRepeated: repeated,
     point: calls === undefined ? pointRead(planned, env) : undefined,
     parameterTypes: parameterTypesIn(b),
+    parameterUnits: b.parameterUnits?.size ? b.parameterUnits : undefined,
     relationsUsed: b.relationsUsed,
     accesses: b.accesses,
     viewAccesses: b.viewAccesses,
@@ -486,6 +491,14 @@ export const parameterTypesIn = ({ parameters }: BindContext): Oid[] =>
     if (type === 0 || type === OID.unknown) throw untypedParameter(i + 1)
     return type
   })
+
+export type ParameterUnits = ReadonlyMap<number, number> | undefined
+
+/** With which a parameter's text is read: the 30 of INTERVAL $1 DAY counts days. A text with words names its own units. */
+export function inputModifier(units: ParameterUnits, number: number, text: string): number {
+  const unit = units?.get(number)
+  return unit === undefined || /[a-z]/i.test(text) ? -1 : unit
+}
 
 export const untypedParameter = (number: number): SqlError =>
   sqlError('42P18', `could not determine data type of parameter $${number}`)

@@ -180,6 +180,18 @@ test('a value before the unit of an interval is read as a literal is', async (co
     ])
     expect(row!.given).toBe(row!.written)
   }
+  // It stays an interval, for its other uses and for drivers that send one in binary.
+  const twice =
+    'select pg_typeof($1::interval)::text as type, (interval $1 day)::text as days where $1 > interval $$1 hour$$'
+  expect([...(await sql.unsafe(twice, ['5']))]).toEqual([{ type: 'interval', days: '5 days' }])
+  const both = 'select (interval $1 day)::text as days, $1::text as whole'
+  expect([...(await sql.unsafe(both, ['3 days 4 hours']))]).toEqual([{ days: '3 days', whole: '3 days 04:00:00' }])
+  const executed = await sql.unsafe("prepare back as select (interval $1 hour)::text as hours; execute back('30')")
+  expect(executed.flat()).toEqual([{ hours: '30:00:00' }])
+  await sql.unsafe('create table spans as select interval $1 month as span', ['2'])
+  await sql.unsafe('create procedure note(interval) language sql as $$ insert into spans values ($1) $$')
+  await sql.unsafe('call note(interval $1 year)', ['3'])
+  expect((await sql`select span::text from spans`.values()).flat().sort()).toEqual(['2 mons', '3 years'])
   await sql.unsafe('create function days(text) returns interval return interval $1 day')
   const [printed] = await sql`select pg_get_functiondef('days'::regproc) as definition`
   await sql.unsafe(printed!.definition)

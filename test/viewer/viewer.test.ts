@@ -134,6 +134,8 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
       await inPage(`return await viewer.query('SELECT $1::bytea::text AS bytes, $2::vector[]::text AS vectors',
       [new Float32Array([1, 2]), [[1, 2], new Float32Array([3, 4])]])`)
     expect(rows).toEqual([{ bytes: '\\x0000803f00000040', vectors: '{"[1,2]","[3,4]"}' }])
+    const nested = await inPage("return await viewer.query('SELECT $1::vector[]::text AS v', [[['[1,2]'], [[3, 4]]]])")
+    expect(nested).toEqual([{ v: '{{"[1,2]"},{"[3,4]"}}' }])
   })
 
   test('queries are those of a server', async () => {

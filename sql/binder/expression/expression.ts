@@ -279,8 +279,10 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   const location = locationOf(arg) ?? node.location
   // The grammar takes INTERVAL $1 DAY for a cast, which would read 30 as seconds and round them to no days.
   const hasUnit = target.type === OID.interval && target.typmod >= 0 && target.typmod >> 16 !== ALL_UNITS
-  if (hasUnit && node.location === -1 && 'ParamRef' in arg && (inner.type === OID.unknown || isString(b, inner.type)))
-    return readInUnit(b, inner, target.typmod)
+  if (hasUnit && node.location === -1 && 'ParamRef' in arg) {
+    if (isString(b, inner.type)) return readInUnit(b, inner, target.typmod)
+    b.parameterUnits?.set(arg.ParamRef.number ?? 0, target.typmod)
+  }
   if (
     inner.type !== OID.unknown &&
     !castable(b, inner, target.type) &&

@@ -3,6 +3,7 @@
  * read when it is called, or, written after the standard (RETURN e, BEGIN ATOMIC … END), the text of these words; either is checked
  * when the function is made, unless check_function_bodies is off.
  */
+
 import type {
   AlterFunctionStmt,
   CreateFunctionStmt,
@@ -31,10 +32,12 @@ import { isPrintable } from '../../catalog/print/routine-text.ts'
 import { mayUseSchema, requireLanguage, schemaDenied } from '../../catalog/privileges/privileges.ts'
 import { compileEnv } from '../../executor/executor.ts'
 import { evaluate } from '../../executor/expression/evaluate.ts'
+import { tagOf } from '../../parser/parser.ts'
 import type { Expression } from '../../plan/expression.ts'
 import type { Query } from '../../plan/query.ts'
 import { checkPlpgsql } from '../../routines/plpgsql/check.ts'
 import { compiling } from '../../routines/plpgsql/plpgsql.ts'
+import { commandOf } from '../../routines/plpgsql/queries.ts'
 import { runProcedure } from '../../routines/procedures.ts'
 import { scopeOf } from '../../routines/rights.ts'
 import { routineContext } from '../../routines/sql-language.ts'
@@ -168,6 +171,10 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
       return node.sql_body === undefined ? checking(ddl, row, check) : check()
     })
     if (node.sql_body !== undefined) {
+      // Printed from its queries, the body would be without it. One that is kept as a text runs whole.
+      const utility = standardBody(node.sql_body).find((each) => !isQueryNode(selectInto(each)))
+      if (utility !== undefined && queries.every(isPrintable))
+        throw sqlError('0A000', `${commandOf(tagOf(utility))} is not yet supported in unquoted SQL function body`)
       editor.put('function', {
         ...row,
         ...(queries.every(isPrintable) ? { statements: queries } : keptBody(ddl, row)),

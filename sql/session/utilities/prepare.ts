@@ -19,7 +19,7 @@ import { OID } from '../../types/oids.ts'
 import type { Value } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
 import type { Field } from '../session.ts'
-import { bindContext, makeStatement, prepareQuery, type Statement } from '../statement.ts'
+import { bindContext, inputModifier, makeStatement, prepareQuery, type Statement } from '../statement.ts'
 import { define, utilityFor } from '../utility.ts'
 
 export function registerPrepare(): void {
@@ -115,6 +115,7 @@ export function executeParameters(
   if (txn.hasBegun) txn.beginStatement()
   const x = session.runner.newExecution(txn, 0, outer)
   const env = compileEnv(session.catalog, 'once')
+  const units = preparedStatement(session, node.name!).prepared?.parameterUnits
   return params.map((param, i) => {
     const type = types[i]!
     const e = bindConstantExpression(b, param, 'execute')
@@ -127,7 +128,9 @@ export function executeParameters(
         },
       )
     }
-    return evaluate(coerceTo(b, e, type, -1, 'assignment', 'implicit'), [], x, env)
+    const text = type === OID.interval && 'A_Const' in param ? param.A_Const.sval?.sval : undefined
+    const modifier = text === undefined ? -1 : inputModifier(units, i + 1, text)
+    return evaluate(coerceTo(b, e, type, modifier, 'assignment', 'implicit'), [], x, env)
   })
 }
 

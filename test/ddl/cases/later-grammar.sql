@@ -18,6 +18,9 @@ notify c, $x$ $1 $x$;
 set local app.tenant = $1;
 set role $1;
 set time zone $1;
+-- A body that is printed from its queries would be without these.
+create function tell() returns void language sql begin atomic notify c, 'x'; end;
+create function tell() returns int language sql begin atomic alter role postgres login; select 1; end;
 -- What a later version can alter of a constraint does not make it immediate.
 create table p (id int primary key);
 create table g (a int constraint k references p deferrable initially deferred);
