@@ -39,8 +39,8 @@ export interface BindContext {
   /** Types of $1…; 0 while unknown. `fixed`: no others may appear (42P02). */
   readonly parameters: Oid[]
   readonly parametersFixed: boolean
-  /** By their numbers, the parameters that stand before a unit, as in INTERVAL $1 DAY, with its modifier. */
-  readonly parameterUnits?: Map<number, number>
+  /** By their numbers, the parameters that stand before a unit, as in INTERVAL $1 DAY, with its modifier; null: before several. */
+  readonly parameterUnits?: Map<number, number | null>
   /** A parse of the statement's literals depended on a session setting or on the clock: the plan cache asks. */
   dependsOnSettings: boolean
   dependsOnClock: boolean

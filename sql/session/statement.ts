@@ -492,12 +492,19 @@ export const parameterTypesIn = ({ parameters }: BindContext): Oid[] =>
     return type
   })
 
-export type ParameterUnits = ReadonlyMap<number, number> | undefined
+export type ParameterUnits = ReadonlyMap<number, number | null> | undefined
 
-/** With which a parameter's text is read: the 30 of INTERVAL $1 DAY counts days. A text with words names its own units. */
+/** An interval without words, or with a last number that has none: 30, 1:30, 1 day 30. */
+const LACKS_UNIT = /^[^a-z]*$|\s[+-]?[\d.]+\s*$/i
+
+/** With which a parameter's text is read: the 30 of INTERVAL $1 DAY counts days. */
 export function inputModifier(units: ParameterUnits, number: number, text: string): number {
   const unit = units?.get(number)
-  return unit === undefined || /[a-z]/i.test(text) ? -1 : unit
+  if (unit === undefined || !LACKS_UNIT.test(text)) return -1
+  if (unit !== null) return unit
+  throw sqlError('42P08', `parameter $${number} stands before different units, and its value names none`, {
+    hint: 'Give each unit a parameter of its own.',
+  })
 }
 
 export const untypedParameter = (number: number): SqlError =>

@@ -172,6 +172,7 @@ test('a value before the unit of an interval is read as a literal is', async (co
     ['30', 'day'],
     ['30 days 4 hours', 'day'],
     ['3600', 'hour'],
+    ['1 day 30', 'hour'],
     ['1:30', 'minute to second(1)'],
     ['2.55', 'second(1)'],
   ] as const) {
@@ -186,6 +187,9 @@ test('a value before the unit of an interval is read as a literal is', async (co
   expect([...(await sql.unsafe(twice, ['5']))]).toEqual([{ type: 'interval', days: '5 days' }])
   const both = 'select (interval $1 day)::text as days, $1::text as whole'
   expect([...(await sql.unsafe(both, ['3 days 4 hours']))]).toEqual([{ days: '3 days', whole: '3 days 04:00:00' }])
+  const units = 'select (interval $1 day)::text as days, (interval $1 hour)::text as hours'
+  await expect(sql.unsafe(units, ['2'])).rejects.toMatchObject({ code: '42P08' })
+  expect([...(await sql.unsafe(units, ['2 days 3 hours']))]).toEqual([{ days: '2 days', hours: '2 days 03:00:00' }])
   const executed = await sql.unsafe("prepare back as select (interval $1 hour)::text as hours; execute back('30')")
   expect(executed.flat()).toEqual([{ hours: '30:00:00' }])
   await sql.unsafe('create table spans as select interval $1 month as span', ['2'])

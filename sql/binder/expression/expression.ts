@@ -281,7 +281,9 @@ function bindCast(b: BindContext, scope: Scope, node: TypeCast): Expression {
   const hasUnit = target.type === OID.interval && target.typmod >= 0 && target.typmod >> 16 !== ALL_UNITS
   if (hasUnit && node.location === -1 && 'ParamRef' in arg) {
     if (isString(b, inner.type)) return readInUnit(b, inner, target.typmod)
-    b.parameterUnits?.set(arg.ParamRef.number ?? 0, target.typmod)
+    const number = arg.ParamRef.number ?? 0
+    const known = b.parameterUnits?.get(number)
+    b.parameterUnits?.set(number, known === undefined || known === target.typmod ? target.typmod : null)
   }
   if (
     inner.type !== OID.unknown &&

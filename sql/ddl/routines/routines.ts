@@ -171,9 +171,9 @@ async function createRoutine(ddl: Ddl, node: CreateFunctionStmt): Promise<string
       return node.sql_body === undefined ? checking(ddl, row, check) : check()
     })
     if (node.sql_body !== undefined) {
-      // Printed from its queries, the body would be without it. One that is kept as a text runs whole.
+      // A body is kept as its queries, and would be without anything else.
       const utility = standardBody(node.sql_body).find((each) => !isQueryNode(selectInto(each)))
-      if (utility !== undefined && queries.every(isPrintable))
+      if (utility !== undefined)
         throw sqlError('0A000', `${commandOf(tagOf(utility))} is not yet supported in unquoted SQL function body`)
       editor.put('function', {
         ...row,
