@@ -377,6 +377,18 @@ test('an index is told from a title that stands in the second column', async () 
   expect((await load(',Report\nland,2022\nChad,1\n', { hasHeader: true })).types).toBe('land text, 2022 integer')
 })
 
+test('a single column whose cells hold separators', async () => {
+  const text = 'Name\r\nSmith, John\r\nDoe; Jane, Dr\r\nRoe, Ann\r\n'
+  const rows = ['("Smith, John")', '("Doe; Jane, Dr")', '("Roe, Ann")']
+  expect((await load(text, {}, 'CREATE TABLE people (name text)')).rows).toEqual(rows)
+  expect(describe(await understand(fileOf(text), {}, QUIET))).toContain('a single column, say --separator tab')
+  expect(await load(text, { separator: '\t' })).toEqual({ types: 'name text', rows })
+  const amounts = await load('Amount\r\n1,5\r\n2,25\r\n', {}, 'CREATE TABLE people (amount numeric)')
+  expect(amounts.rows).toEqual(['(1.5)', '(2.25)'])
+  const quoted = await load('Amount\r\n"1,500"\r\n', {}, 'CREATE TABLE people (amount numeric)')
+  expect(quoted.rows).toEqual(['(1500)'])
+})
+
 test('amounts in several currencies, and codes that begin with E, stay text', async () => {
   expect(await load('mixed,same,seat\n$5,€5,E5\n€5,6 EUR,E12\n')).toEqual({
     types: 'mixed text, same integer, seat text',

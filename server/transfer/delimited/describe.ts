@@ -22,6 +22,8 @@ export function describe(understood: Understood): string {
   const lines = [`${basename(path)}: ${rows} rows, ${said.join(', ')}`]
   if (above.length > 0)
     lines.push(`left out above the table: ${above.map((text) => `"${shortened(text)}"`).join(', ')}`)
+  if (above.length === 1 && layout.firstLine === 2 && !above[0]!.includes(' '))
+    lines.push(`if that is the header of a single column, say --separator ${separator === '\t' ? "'|'" : 'tab'}`)
   if (blanks.count > 0) lines.push(`rows with nothing in them are left out: ${tallied(blanks)}`)
   if (marks.count > 0) lines.push(`cells with ${NULL_MARK} are taken for NULL: ${tallied(marks)}`)
   if (nothings.count > 0)

@@ -41,7 +41,8 @@ export function layoutOf(
   const exported = (told.separator ?? ',') === ',' && told.hasHeader !== false ? exportedLayout(text, names) : undefined
   if (exported !== undefined && quoteOnlyAsNeeded(sample(text, ',', isWhole), ',')) return exported
   const excel = /^sep=(.)(\r\n|\r|\n)/i.exec(text)
-  const separator = told.separator ?? excel?.[1] ?? separatorOf(text, isWhole)
+  const separator =
+    told.separator ?? excel?.[1] ?? separatorOfSingle(text, isWhole, names) ?? separatorOf(text, isWhole)
   const all = sample(text, separator, isWhole)
   const records = excel === null ? all : all.slice(1)
   const width = widthOf(records)
@@ -108,6 +109,13 @@ function exportedLayout(text: string, names: readonly string[]): Layout | undefi
     hasTellingQuotes: true,
     isExported: true,
   }
+}
+
+/** Under the name of a table's only column, commas and their kin are a part of the cells. */
+function separatorOfSingle(text: string, isWhole: boolean, names: readonly string[]): string | undefined {
+  const top = /^"?([^\r\n"]*)"?[\r\n]/.exec(text)?.[1]
+  if (names.length !== 1 || top?.trim().toLowerCase() !== names[0]!.toLowerCase()) return undefined
+  return SEPARATORS.find((separator) => sample(text, separator, isWhole).every(({ fields }) => fields.length === 1))
 }
 
 const needsQuotes = (field: string, separator: string): boolean => field.includes(separator) || /^$|["\r\n]/.test(field)
