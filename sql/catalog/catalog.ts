@@ -562,6 +562,8 @@ export interface TypeRow {
     readonly order: number
     readonly firstName?: string
   }[]
+  /** Of a domain over an array: its pairs of brackets. Earlier releases did not keep them. */
+  readonly dimensions?: number
   /** Checks over VALUE (column 1 of relation 0, of the type below), default a value of that type. */
   readonly domain?: {
     readonly default?: Expression

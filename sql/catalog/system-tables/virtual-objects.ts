@@ -65,7 +65,7 @@ function typeRecord(view: CatalogView, row: TypeRow): RowRecord {
     typnotnull: row.notNull,
     typbasetype: row.baseType,
     typtypmod: row.typmod,
-    typndims: 0,
+    typndims: row.dimensions ?? (row.kind === 'd' && view.typeRow(row.baseType)?.isArray === true ? 1 : 0),
     typcollation: row.collation,
     typdefaultbin: fallback === undefined ? null : expressionText(scope, fallback, undefined),
     typdefault: fallback === undefined ? null : expressionText(scope, fallback, undefined),

@@ -165,6 +165,7 @@ async function createDomain(ddl: Ddl, node: CreateDomainStmt): Promise<void> {
     typmod: resolved.typmod,
     collation,
     notNull: nullness === true,
+    ...(base.isArray && { dimensions: node.typeName!.arrayBounds?.length ?? 0 }),
     domain: { ...(fallback === undefined ? {} : { default: fallback }), checks: [] },
   })
   for (const check of checks) row = withCheck(ddl, row, newCheck(ddl, row, check, true))

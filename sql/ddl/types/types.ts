@@ -137,7 +137,7 @@ export function putDomainType(
   ddl: Ddl,
   base: Base,
   of: TypeRow,
-  rest: Pick<TypeRow, 'typmod' | 'collation' | 'notNull' | 'domain'>,
+  rest: Pick<TypeRow, 'typmod' | 'collation' | 'notNull' | 'dimensions' | 'domain'>,
 ): TypeRow {
   const type: TypeRow = {
     ...plain(base),

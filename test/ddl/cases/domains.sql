@@ -172,3 +172,7 @@ select json_agg(j), jsonb_agg(n), jsonb_object_agg(i, b) from j_all;
 select jsonb_populate_record(null::j_all, to_jsonb(j_all)) from j_all;
 select jsonb_build_object(j, 1) from j_all;
 select * from jsonb_to_record('{"a": "text", "b": {"c": [1]}}') as r(a j_document, b j_document);
+create domain grid as int[][];
+create domain named_array as _int4;
+create domain over_grid as grid;
+select typname, typndims from pg_type where typname in ('grid', '_grid', 'named_array', 'over_grid') order by 1;
