@@ -496,11 +496,13 @@ export type ParameterUnits = ReadonlyMap<number, number | null> | undefined
 
 /** An interval without words, or with a last number that has none: 30, 1:30, 1 day 30. */
 const LACKS_UNIT = /^[^a-z]*$|\s[+-]?[\d.]+\s*$/i
+/** Whatever unit follows: 26:30:00, and 1-2 for a year and two months. */
+const SHOWS_UNITS = /\d:\d+:[\d.]+\s*$|^\s*[+-]?\d+-\d+\s*$/
 
 /** With which a parameter's text is read: the 30 of INTERVAL $1 DAY counts days. */
 export function inputModifier(units: ParameterUnits, number: number, text: string): number {
   const unit = units?.get(number)
-  if (unit === undefined || !LACKS_UNIT.test(text)) return -1
+  if (unit === undefined || !LACKS_UNIT.test(text) || SHOWS_UNITS.test(text)) return -1
   if (unit !== null) return unit
   throw sqlError('42P08', `parameter $${number} stands before different units, and its value names none`, {
     hint: 'Give each unit a parameter of its own.',

@@ -173,6 +173,8 @@ test('a value before the unit of an interval is read as a literal is', async (co
     ['30 days 4 hours', 'day'],
     ['3600', 'hour'],
     ['1 day 30', 'hour'],
+    ['3 4:05:06.7', 'minute to second(0)'],
+    ['1-2', 'year'],
     ['1:30', 'minute to second(1)'],
     ['2.55', 'second(1)'],
   ] as const) {
@@ -190,6 +192,7 @@ test('a value before the unit of an interval is read as a literal is', async (co
   const units = 'select (interval $1 day)::text as days, (interval $1 hour)::text as hours'
   await expect(sql.unsafe(units, ['2'])).rejects.toMatchObject({ code: '42P08' })
   expect([...(await sql.unsafe(units, ['2 days 3 hours']))]).toEqual([{ days: '2 days', hours: '2 days 03:00:00' }])
+  expect([...(await sql.unsafe(units, ['26:30:00']))]).toEqual([{ days: '00:00:00', hours: '26:00:00' }])
   const executed = await sql.unsafe("prepare back as select (interval $1 hour)::text as hours; execute back('30')")
   expect(executed.flat()).toEqual([{ hours: '30:00:00' }])
   await sql.unsafe('create table spans as select interval $1 month as span', ['2'])
