@@ -32,6 +32,8 @@ export interface BindContext {
   readonly calledFunctions?: ReadonlySet<Oid> | undefined
   /** What a kept text of a body or rule uses; whole schemas while it is made. No other function or operator on the path may stand in. */
   readonly uses?: ReadonlySet<Oid>
+  /** The same where a stored text is only read, and functions and operators may stand in so that rivals are seen. */
+  readonly storedUses?: ReadonlySet<Oid>
   /** Who binds the statement. */
   readonly user?: Oid
   readonly typeContext: TypeContext
@@ -95,13 +97,15 @@ export interface Mention {
   /** A column is the last of the dotted names there; otherwise the first word from there on that is its name. */
   readonly isLast?: true
   readonly isAliased?: boolean
+  /** The column's name is a string constant. */
+  readonly isString?: true
 }
 export function mention(
   b: BindContext,
   kind: Mention['kind'],
   object: Oid,
   location: number | undefined,
-  more?: Pick<Mention, 'column' | 'isLast' | 'isAliased'>,
+  more?: Pick<Mention, 'column' | 'isLast' | 'isAliased' | 'isString'>,
 ): void {
   if (location !== undefined && location >= 0) b.mentions?.push({ kind, object, location, ...more })
 }

@@ -22,7 +22,7 @@ import {
 } from './names.ts'
 
 /** 'a."B c"' to ['a', 'B c']; unquoted parts in lower case. Throws 42602 for what is no name. */
-function splitQualified(text: string): string[] {
+export function splitQualified(text: string): string[] {
   const parts: string[] = []
   let at = 0
   const bad = () => sqlError('42602', 'invalid name syntax')

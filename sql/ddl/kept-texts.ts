@@ -75,6 +75,7 @@ const asStored =
     return {
       ...b,
       searchPath,
+      storedUses: new Set(uses.map(({ object }) => object)),
       typeContext: { settings, transactionTimestamp, names, searchPath, type, checkDomain() {} },
     }
   }

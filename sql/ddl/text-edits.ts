@@ -67,6 +67,7 @@ function dottedAt(tokens: readonly Token[], place: number): readonly [number, nu
 
 /** undefined: something else stands there than the name. */
 export function nameEdit(text: string, tokens: readonly Token[], was: Named, now: Name): Edit | undefined {
+  if (was.isString === true) return literalEdit(text, was.at, now.name)[0]
   const dotted = dottedAt(tokens, was.at)
   if (dotted === undefined) return undefined
   const [first, last] = dotted

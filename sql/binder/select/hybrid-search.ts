@@ -17,10 +17,12 @@
 import type { Alias, Node, RangeFunction, RangeSubselect } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { ColumnRow, OperatorRow, RelationRow } from '../../catalog/catalog.ts'
+import { splitQualified } from '../../catalog/lookup.ts'
 import { quoteIdentifier } from '../../catalog/names.ts'
 import { parse } from '../../parser/parser.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
-import { type BindContext, errorAt } from '../context.ts'
+import { OID } from '../../types/oids.ts'
+import { type BindContext, errorAt, mention } from '../context.ts'
 import { namesOf } from '../expression/typename.ts'
 
 const NAME = 'alopex_hybrid_search'
@@ -56,9 +58,7 @@ export function hybridSearch(b: BindContext, node: RangeFunction): RangeSubselec
   const vectorName = constantText(args[3])
   if (tableName === undefined || textName === undefined || vectorName === undefined)
     throw notSupported(`${NAME} with a table or column name that is not a constant`)
-  const names = b.typeContext.names
-  const table = names && b.catalog.relation(names.findRelation(tableName))
-  if (table === undefined) throw sqlError('42P01', `relation "${tableName}" does not exist`)
+  const table = tableOf(b, tableName)
   const text = columnOf(b, table, textName, fn.FuncCall.location)
   const vector = columnOf(b, table, vectorName, fn.FuncCall.location)
   const vectorType = b.catalog.typeRow(vector.type)
@@ -92,17 +92,44 @@ function argumentsOf(given: readonly Node[]): (Node | undefined)[] | undefined {
   return args.every((arg, i) => arg !== undefined || PARAMETERS[i]![1] !== undefined) ? args : undefined
 }
 
-/** A string constant, with a cast or without. */
-function constantText(node: Node | undefined): string | undefined {
-  if (node === undefined) return undefined
-  if ('TypeCast' in node) return constantText(node.TypeCast.arg)
-  return 'A_Const' in node ? node.A_Const.sval?.sval : undefined
+interface ConstantText {
+  readonly text: string
+  readonly location: number
 }
 
-function columnOf(b: BindContext, table: RelationRow, name: string, location: number | undefined): ColumnRow {
-  const column = table.columns.find((each) => each.name === name && !each.dropped)
+/** A string constant, with a cast or without. */
+function constantText(node: Node | undefined): ConstantText | undefined {
+  if (node === undefined) return undefined
+  if ('TypeCast' in node) return constantText(node.TypeCast.arg)
+  if (!('A_Const' in node)) return undefined
+  const { sval, location = -1 } = node.A_Const
+  return sval?.sval === undefined ? undefined : { text: sval.sval, location }
+}
+
+/** Noted like a regclass literal, so that a kept text has it with its schema and follows it (ddl/kept-texts.ts). */
+function tableOf(b: BindContext, { text, location }: ConstantText): RelationRow {
+  const { names } = b.typeContext
+  const table = usedTable(b, text) ?? (names && b.catalog.relation(names.findRelation(text)))
+  if (table === undefined) throw sqlError('42P01', `relation "${text}" does not exist`)
+  mention(b, 'regclass', table.oid, location)
+  b.mentions?.push({ kind: 'constant', location, type: OID.regclass, value: table.oid })
+  return table
+}
+
+/** Earlier releases kept the name without its schema: it means the table of that name on which the text depends. */
+function usedTable(b: BindContext, text: string): RelationRow | undefined {
+  const parts = splitQualified(text)
+  if (parts.length > 1) return undefined
+  const used = [...(b.uses ?? b.storedUses ?? [])].flatMap((each) => b.catalog.relation(each) ?? [])
+  const namesakes = used.filter(({ name }) => name === parts[0])
+  return namesakes.length === 1 ? namesakes[0] : undefined
+}
+
+function columnOf(b: BindContext, table: RelationRow, name: ConstantText, location: number | undefined): ColumnRow {
+  const column = table.columns.find((each) => each.name === name.text && !each.dropped)
   if (column === undefined)
-    throw errorAt(b, '42703', `column "${name}" of relation "${table.name}" does not exist`, location)
+    throw errorAt(b, '42703', `column "${name.text}" of relation "${table.name}" does not exist`, location)
+  mention(b, 'column', table.oid, name.location, { column: column.number, isString: true })
   return column
 }
 
@@ -167,11 +194,14 @@ function queryText(
 ): string {
   const [, , query, , queryVector, matchCount, rrfK, candidates] = args
   const primary = table.constraints.find((each) => each.type === 'p')
-  if (primary === undefined) throw sqlError('55000', `${NAME} needs a primary key on "${table.name}"`)
+  // A dump has functions before keys: a text that is only read for what it names does without one.
+  if (primary === undefined && b.mentions === undefined)
+    throw sqlError('55000', `${NAME} needs a primary key on "${table.name}"`)
   const from = `${schemaOf(b, table.namespace)}.${quoteIdentifier(table.name)} AS "*t"`
   const own = (column: ColumnRow): string => `"*t".${quoteIdentifier(column.name)}`
-  const keys = primary.columns.map((_, i) => `"*k${i}"`)
-  const keyed = primary.columns.map((number, i) => `${own(table.columns[number - 1]!)} AS ${keys[i]}`).join(', ')
+  const keyValues = primary?.columns.map((number) => own(table.columns[number - 1]!)) ?? ['0']
+  const keys = keyValues.map((_, i) => `"*k${i}"`)
+  const keyed = keyValues.map((value, i) => `${value} AS ${keys[i]}`).join(', ')
   const list = keys.join(', ')
   const document = text.type === TSVECTOR ? own(text) : `pg_catalog.to_tsvector(${own(text)})`
   const asked = `(SELECT pg_catalog.websearch_to_tsquery(${query}))`

@@ -517,14 +517,22 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
         : { nodes: standardBody(node.sql_body), source: ddl.statement.source }
     let final: Query | undefined
     const queries: Query[] = []
+    const excused: SqlError[] = []
     nodes.forEach((each, i) => {
       if (polymorphic || !isQueryNode(selectInto(each))) return
       const context = routineContext(session, row, source, row.argTypes)
-      const query = bindDefined({ ...context, routine: { ...context.routine!, isKept: false } }, each, isChecked)
+      const query = bindDefined(
+        { ...context, routine: { ...context.routine!, isKept: false } },
+        each,
+        isChecked,
+        excused,
+      )
       for (const relation of context.relationsUsed) used.add(relation)
       queries.push(query)
       if (i === nodes.length - 1) final = query
     })
+    // Such a body is kept as it is bound now, so it cannot wait for what it lacks.
+    if (excused.length > 0 && node.sql_body !== undefined && queries.every(isPrintable)) throw excused[0]
     if (!polymorphic && isChecked)
       bindRoutineResult(routineContext(session, row, source, row.argTypes), row, row.argTypes, row.returnType, final)
     return queries
@@ -542,13 +550,14 @@ function checkBody(ddl: Ddl, row: FunctionRow, node: CreateFunctionStmt, used: S
   }
 }
 
-/** A dump has functions before the keys of ON CONFLICT, and before the triggers and rules that let a view be changed. */
-function bindDefined(b: BindContext, node: Node, isChecked: boolean): Query {
+/** A dump has functions before the keys of ON CONFLICT and of a hybrid search, and before the triggers and rules that let a view be changed. */
+function bindDefined(b: BindContext, node: Node, isChecked: boolean, excused: SqlError[]): Query {
   try {
     return bind(b, node)
   } catch (error) {
     const mayCome = error instanceof SqlError && (error.code === '42P10' || (!isChecked && error.code === '55000'))
     if (!mayCome) throw error
+    excused.push(error)
     return bind({ ...b, mentions: [] }, node)
   }
 }
