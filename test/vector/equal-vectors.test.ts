@@ -3,22 +3,27 @@ import { crc32 } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { Graph, type GraphSpec } from '../../sql/vector/graph/graph.ts'
 import { GraphPool } from '../../sql/vector/graph/pool.ts'
+import { plainSearch } from '../../sql/vector/graph/twin.ts'
 
 const LIMITS = { bytesMax: 64 << 20 }
 const SLOTS = 3000
 const SPEC: GraphSpec = { element: 'f32', metric: 'l2', dimensions: 48, m: 16, efConstruction: 64 }
 
-/** A share of the slots holds the placeholder; the others, and the queries, lie in clusters. */
-function sample(share: number, element: number) {
+/** A share of the slots holds the placeholder, give or take `jitter`; the others, and the queries, lie in clusters. */
+function sample(share: number, element: number, jitter = 0) {
   let state = 1
   const random = () => (state = (Math.imul(state, 1664525) + 1013904223) >>> 0) / 2 ** 32
   const spread = () => random() + random() + random() - 1.5
   const centres = Array.from({ length: 100 }, () => Float32Array.from({ length: SPEC.dimensions }, spread))
   const ordinary = () => new Uint8Array(centres[Math.floor(random() * 100)]!.map((n) => n + spread() * 1.2).buffer)
   const placeholder = new Uint8Array(new Float32Array(SPEC.dimensions).fill(element).buffer)
+  const around = (by: number) =>
+    new Uint8Array(new Float32Array(placeholder.buffer).map((n) => n + spread() * by).buffer)
+  const copy = () => (jitter === 0 ? placeholder : around(jitter))
   return {
     placeholder,
-    stored: Array.from({ length: SLOTS }, () => (random() < share ? placeholder : ordinary())),
+    around,
+    stored: Array.from({ length: SLOTS }, () => (random() < share ? copy() : ordinary())),
     queries: Array.from({ length: 50 }, ordinary),
     allow: Uint8Array.from({ length: SLOTS / 8 }, () => 1 << Math.floor(random() * 8)),
   }
@@ -68,6 +73,46 @@ test.each([
     await graph.dropAbsent()
     await check(graph)
   }
+})
+
+test.each(['l2', 'cosine'] as const)('%s: near copies are told apart, and hide no neighbour', async (metric) => {
+  const spec = { ...SPEC, metric }
+  const { placeholder, around, stored, queries, allow } = sample(0.2, 1, 5e-3)
+  const similar = Array.from({ length: 60 }, () => around(0.5))
+  const all = [...queries, placeholder, ...stored, ...similar]
+  const check = async (graph: Graph, isThere: (slot: number) => boolean) => {
+    const missed: number[] = []
+    for (const [slot, vector] of all.entries()) {
+      const search = graph.search(vector, { effort: 40 })
+      if (isThere(slot) && (await search.next())!.slots[0] !== slot) missed.push(slot)
+      search.close()
+    }
+    expect(missed.length).toBeLessThan(5)
+    expect(await recall(graph, similar, 10, allow)).toBeGreaterThan(0.95)
+  }
+  let graph = await linked(spec, all)
+  await check(graph, () => true)
+  for (const query of [placeholder, ...similar.slice(0, 3)]) {
+    const search = graph.search(query, { effort: 40 })
+    const plain = plainSearch(
+      spec,
+      graph.memory,
+      (slot) => all[slot]!,
+      query,
+      40,
+      () => true,
+    )
+    const { distances } = (await search.next())!
+    const last = plain.at(-1)!.distance
+    expect(distances.at(-1)).toBeCloseTo(metric === 'l2' ? Math.sqrt(last) : last, 6)
+    search.close()
+  }
+  // The original among them.
+  const isThere = (slot: number) => slot % 10 !== 0
+  graph = await Graph.restore(spec, LIMITS, graph.checkpoint(all.length))
+  for (const [slot, vector] of all.entries()) if (isThere(slot)) graph.setVector(slot, vector)
+  await graph.dropAbsent()
+  await check(graph, isThere)
 })
 
 test('linked by threads, and once more, they come before all others, each once, round after round', async () => {

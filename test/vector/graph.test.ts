@@ -234,7 +234,7 @@ describe('the graph', () => {
     ['in narrow clusters', 0, 0.001, false],
   ] as const)('walks measure codes while these tell vectors apart: vectors %s', async (_, offset, width, isCoded) => {
     const spec: GraphSpec = { ...SPEC, dimensions: 40, m: 16, efConstruction: 64 }
-    const graph = Graph.create(spec, LIMITS)
+    const graph = Graph.create(spec, { ...LIMITS, linksNear: true })
     let x = 7
     const next = () => {
       x = (Math.imul(x, 1664525) + 1013904223) >>> 0

@@ -14,12 +14,14 @@
  *     ... <-> original <-> ...
  *                `-> copy -> copy -> copy
  *
+ * Nearly equal vectors, as of one text that was embedded many times, are copies too. Their chain is loose: each is measured.
+ *
  * An original with many copies is a crowd. Walks begin at crowds too: a placeholder often lies where no links lead.
  */
 #include "../../types/vector/kernel.h"
 
-/* So many copies make a crowd, and so many crowds are listed. */
-enum { CROWD_COPIES = 16, CROWDS_MAX = 32 };
+/* So many copies make a crowd, and so many crowds are listed; a loose chain that is longer takes longer than a walk. */
+enum { CROWD_COPIES = 16, CROWDS_MAX = 32, LOOSE_LONG = 1000 };
 
 typedef struct {
   u32 stride, records, upper, upper_stride; /* bytes of a record; the first block; upper: bytes per layer */
@@ -30,6 +32,7 @@ typedef struct {
   u32 vectors, vector_stride, codes, code_stride, code_groups; /* places in a block; code_groups of eight elements */
   u32 coded, tried, poor;       /* coded: walks measure codes, or upper halves; tried, poor: how well they did */
   u32 dead;                     /* slots; the owner counts them */
+  u32 links_near, far_back;     /* links_near: only equal vectors are chained; far_back: how many exceed LOOSE_LONG */
   u32 crowds, crowd[CROWDS_MAX];
 } Graph;
 
@@ -41,7 +44,8 @@ typedef struct {
 /*
  * `links`: of the lowest layer, up to 2m. Behind them, at graph.scale, 1 / |v| where the metric is cosine, else 1; where
  * there are codes it lies in the code. The last place of an original's or a copy's list names the next copy; the chain's last
- * names itself. A copy's only link is its original, and behind that lies the length of the chain from it on.
+ * names itself. A copy's only link is its original, and behind that lie the length of the chain from it on, and whether
+ * that part is loose.
  */
 typedef struct {
   double created, deleted;
@@ -512,6 +516,7 @@ INLINE void write_list(List *list, const i64 *chosen, u32 count) {
 
 INLINE u32 role(const Graph *g, u32 slot) { return __atomic_load_n(&record(g, slot)->role, __ATOMIC_SEQ_CST); }
 INLINE u32 next_copy(const Graph *g, u32 slot) { return id_at(links(g, slot, 0), 2 * g->m - 1); }
+INLINE u32 is_loose(const Graph *g, u32 copy) { return id_at(links(g, copy, 0), 2); }
 
 /* `node` gets a link to `slot`; when it has no room for one more, the worst of its neighbours go. */
 static void connect(const Graph *g, Context *c, u32 node, u32 slot, float d, u32 layer) {
@@ -587,13 +592,51 @@ static int are_equal(const Graph *g, u32 a, u32 b) {
   return 1;
 }
 
+/* A torn link is to no slot, or to any: then copies of this moment are chained otherwise, and found all the same. */
+static u32 first_copy(const Graph *g, u32 node) {
+  u32 first = role(g, node) == ORIGINAL ? next_copy(g, node) : NO_SLOT;
+  return first < __atomic_load_n(&g->slots, __ATOMIC_SEQ_CST) && is_head(g, first) ? first : NO_SLOT;
+}
+INLINE int has_loose_chain(const Graph *g, u32 node) {
+  u32 first = first_copy(g, node);
+  return first != NO_SLOT && is_loose(g, first);
+}
+
 /* Of the candidates for a slot's links the one that has its very vector, or NO_SLOT. Only those as near as itself are compared. */
 static u32 original_among(const Graph *g, const Query *q, u32 slot, const i64 *near, u32 count) {
   float own = measure(g, q, slot), tolerance = 1e-4f * (1 + __builtin_fabsf(own));
   for (u32 i = 0; i < count; i++) {
     u32 other = slot_of(near[i]);
     if (__builtin_fabsf(distance_of(near[i]) - own) > tolerance) continue;
-    if (other != slot && are_equal(g, slot, other) && role(g, other) != COPY) return other;
+    if (other != slot && are_equal(g, slot, other) && role(g, other) != COPY && !has_loose_chain(g, other)) return other;
+  }
+  return NO_SLOT;
+}
+
+/* In so many dimensions (groups of four) no vectors come to lie between near copies; the candidate that tells how far others are. */
+enum { NEAR_GROUPS_MIN = 6, NEAR_MEASURE = 16 };
+
+/* The square of the distance to a stored vector, as a share of the query's own square. */
+static float relative_square(const Graph *g, const Query *q, u32 slot) {
+  if ((g->kind & 7) == METRIC_COSINE) return 2 * measure_exactly(g, q, slot);
+  float own = measure_one(KIND(F32, METRIC_IP), q->floats, q->floats, g->groups);
+  return measure_one(KIND(g->kind >> 3, METRIC_L2), q->floats, vector(g, slot), g->groups) / own;
+}
+
+/*
+ * The candidate that a slot nearly equals, or NO_SLOT: their cosine would be 0.9999, and others are thirty times as far. Equal
+ * vectors are cheaper in a chain of their own, so one that comes twice in a row begins one, and no other joins it.
+ */
+static u32 near_original_among(const Graph *g, const Query *q, u32 slot, const i64 *near, u32 count) {
+  u32 element = g->kind >> 3;
+  if (g->links_near || element == BIT || element == SPARSE || g->groups < NEAR_GROUPS_MIN || count < 2) return NO_SLOT;
+  u32 last = (count < NEAR_MEASURE ? count : NEAR_MEASURE) - 1;
+  for (u32 i = 0; i < last; i++) {
+    u32 other = slot_of(near[i]), first = first_copy(g, other);
+    float square = relative_square(g, q, other);
+    if (!(square <= 2e-4f && square < 1e-3f * relative_square(g, q, slot_of(near[last])))) break;
+    if (other == slot || role(g, other) == COPY) continue;
+    if (first == NO_SLOT || (is_loose(g, first) && !are_equal(g, slot, first))) return other;
   }
   return NO_SLOT;
 }
@@ -601,12 +644,13 @@ static u32 original_among(const Graph *g, const Query *q, u32 slot, const i64 *n
 /* `slot` becomes the first of the original's copies. */
 EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
   Record *r = record(g, original), *copy = record(g, slot);
-  u32 last = 2 * g->m - 1;
+  u32 last = 2 * g->m - 1, differs = !are_equal(g, original, slot);
   TAKE(r->lock);
   u32 next = r->role == ORIGINAL ? next_copy(g, original) : slot;
   u32 length = next == slot ? 1 : id_at(links(g, next, 0), 1) + 1;
   set_id(&copy->links, 0, original);
   set_id(&copy->links, 1, length);
+  set_id(&copy->links, 2, differs || (next != slot && is_loose(g, next)));
   set_id(&copy->links, last, next);
   copy->links.count = 1;
   __atomic_store_n(&copy->role, COPY, __ATOMIC_SEQ_CST);
@@ -614,6 +658,7 @@ EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
   set_id(&r->links, last, slot);
   __atomic_store_n(&r->role, ORIGINAL, __ATOMIC_SEQ_CST);
   RELEASE(r->lock);
+  if (length > LOOSE_LONG && is_loose(g, slot)) __atomic_add_fetch(&g->far_back, 1, __ATOMIC_SEQ_CST);
   if (length != CROWD_COPIES) return;
   TAKE(g->lock);
   if (g->crowds < CROWDS_MAX) {
@@ -666,7 +711,7 @@ EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
   /* Linking that has failed is begun again: chained twice, a slot would close a circle. */
   if (role(g, slot) != ALONE) return;
   for (u32 i = 0, crowds = __atomic_load_n(&g->crowds, __ATOMIC_SEQ_CST); i < crowds; i++)
-    if (are_equal(g, slot, g->crowd[i])) {
+    if (are_equal(g, slot, g->crowd[i]) && !has_loose_chain(g, g->crowd[i])) {
       chain(g, g->crowd[i], slot);
       return;
     }
@@ -690,6 +735,7 @@ EXPORT(link) void link_slot(Graph *g, Context *c, u32 slot) {
   for (u32 layer = highest;; layer--) {
     n = candidates(g, c, &q, slot, n, layer, entry - 1);
     u32 original = layer == 0 ? original_among(g, &q, slot, near, n) : NO_SLOT;
+    if (layer == 0 && original == NO_SLOT) original = near_original_among(g, &q, slot, near, n);
     if (original != NO_SLOT) {
       chain(g, original, slot);
       return;
@@ -876,28 +922,9 @@ static int see(Context *c, u32 slot) {
   return 1;
 }
 
-/*
- * Follows each chain in REST as long as its copies better NEAR; one that has ended is RETURNED. 0: it was broken off,
- * at `stop` distances or for lack of room.
- */
-static int take_copies(const Graph *g, Context *c, u32 stop) {
-  i64 *near = AT(i64, c->near_at), *rest = AT(i64, c->rest_at);
-  for (u32 i = 0, count = c->chains > 0 ? c->rest : 0; i < count; i++)
-    while (((u32)rest[i] & (CHAIN | RETURNED)) == CHAIN) {
-      u32 slot = slot_of(rest[i]), next = next_copy(g, slot);
-      float d = distance_of(rest[i]);
-      if (c->near == c->effort && d >= distance_of(near[0])) break;
-      if (c->visited >= stop || is_too_far(c)) return 0;
-      c->visited++;
-      if (is_wanted(g, c, slot) && see(c, slot)) offer(c, near, rest, key(d, slot));
-      rest[i] = key(d, next) | CHAIN | (next == slot ? RETURNED : 0);
-      c->chains -= next == slot;
-    }
-  return 1;
-}
-
 /* What the walk found by codes, by its vectors. */
 static void measure_again(const Graph *g, Context *c, const Query *q, i64 *near) {
+  if (!c->code && c->kind == g->kind) return;
   u32 slots[4];
   float out[4];
   for (u32 i = 0, n; i < c->near; i += n) {
@@ -907,6 +934,41 @@ static void measure_again(const Graph *g, Context *c, const Query *q, i64 *near)
   }
   for (u32 i = 1; i < c->near; i++) greatest_push(near, i, near[i]);
   c->visited += c->near;
+}
+
+/* In the place of a chain's distance. */
+#define EACH_MEASURED (-INFINITE)
+
+/*
+ * Follows each chain in REST as long as its copies better NEAR, and a loose one to its end; one that has ended is RETURNED.
+ * 0: it was broken off, at `stop` distances or for lack of room.
+ */
+static int take_copies(const Graph *g, Context *c, const Query *q, u32 stop) {
+  i64 *near = AT(i64, c->near_at), *rest = AT(i64, c->rest_at);
+  u32 count = c->chains > 0 ? c->rest : 0, chosen = 0;
+  /* Loose ones are chosen first: the copies of another may fill NEAR with what is hardly nearer than their original. */
+  for (u32 i = 0; i < count; i++) {
+    float d = distance_of(rest[i]);
+    if (((u32)rest[i] & (CHAIN | RETURNED)) != CHAIN || d == EACH_MEASURED || !is_loose(g, slot_of(rest[i]))) continue;
+    if (c->near == c->effort && d > distance_of(near[0])) continue;
+    rest[i] = key(EACH_MEASURED, slot_of(rest[i])) | CHAIN;
+    chosen++;
+  }
+  /* By its code an original would lose to all its copies. */
+  if (chosen > 0) measure_again(g, c, q, near);
+  for (u32 i = 0; i < count; i++)
+    while (((u32)rest[i] & (CHAIN | RETURNED)) == CHAIN) {
+      u32 slot = slot_of(rest[i]), next = next_copy(g, slot);
+      float d = distance_of(rest[i]);
+      if (d != EACH_MEASURED && c->near == c->effort && d >= distance_of(near[0])) break;
+      if (c->visited >= stop || is_too_far(c)) return 0;
+      c->visited++;
+      if (is_wanted(g, c, slot) && see(c, slot))
+        offer(c, near, rest, key(d == EACH_MEASURED ? measure_exactly(g, q, slot) : d, slot));
+      rest[i] = key(d, next) | CHAIN | (next == slot ? RETURNED : 0);
+      c->chains -= next == slot;
+    }
+  return 1;
 }
 
 /* The sweep: every slot that was not returned, in order of key; `list` names them or is 0. A NEAR full is an answer. */
@@ -1059,13 +1121,13 @@ EXPORT(run) u32 run(const Graph *g, Context *c, u32 budget) {
         if (is_wanted(g, c, slots[i])) offer(c, near, rest, x);
       }
     }
-    if (!take_copies(g, c, stop)) {
+    if (!take_copies(g, c, &q, stop)) {
       if (!is_too_far(c)) return MORE;
       c->near = 0;
     }
     if (c->near > 0) {
       c->state = WALKED;
-      if (c->code || c->kind != g->kind) measure_again(g, c, &q, near);
+      measure_again(g, c, &q, near);
       sort(near, c->near);
       return ROUND;
     }

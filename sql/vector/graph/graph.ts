@@ -58,6 +58,8 @@ export interface GraphLimits {
   readonly bytesMax: number
   /** Bytes that the process can spare: `append` throws 53200 too when it would grow by more. */
   readonly memoryLeft?: (() => number) | undefined
+  /** Nearly equal vectors are linked like any others, not chained. */
+  readonly linksNear?: boolean
 }
 
 export interface GraphSearchOptions {
@@ -167,7 +169,7 @@ export class Graph {
     }
   }
 
-  private constructor(spec: GraphSpec, { bytesMax, memoryLeft }: GraphLimits, pool: GraphPool | undefined) {
+  private constructor(spec: GraphSpec, { bytesMax, memoryLeft, linksNear }: GraphLimits, pool: GraphPool | undefined) {
     this.spec = spec
     this.#bytesMax = bytesMax
     this.#memoryLeft = memoryLeft
@@ -213,6 +215,8 @@ export class Graph {
       codeGroups: layout.codeGroups,
       coded: layout.isRough ? 1 : 0,
       dead: 0,
+      linksNear: linksNear === true ? 1 : 0,
+      farBack: 0,
       crowds: 0,
     }
     for (const [name, value] of Object.entries(header)) this.#set(name as keyof typeof GRAPH, value)
@@ -444,6 +448,11 @@ export class Graph {
     const at = this.#words[(context.at >> 2) + CONTEXT.imageAt]! + (bytes.byteOffset & 7)
     this.#bytes.set(bytes, at)
     return at
+  }
+
+  /** Most slots lie in long chains of near copies, which searches measure whole: these are the data, and want `linksNear`. */
+  get isMostlyChained(): boolean {
+    return this.#word('farBack') * 2 > this.slots
   }
 
   /** How many slots are dead. */

@@ -65,8 +65,10 @@ export const GRAPH = {
   codeGroups: 20,
   coded: 21,
   dead: 24,
+  linksNear: 25,
+  farBack: 26,
   /** How many; their slots follow. */
-  crowds: 25,
+  crowds: 27,
 } as const
 
 /** Words of a context; `at` (0) is a double, `last` (18) an i64. */

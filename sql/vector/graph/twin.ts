@@ -187,11 +187,19 @@ export function plainSearch(
   for (const crowd of words.subarray(HEADER_AT / 4 + GRAPH.crowds + 1).subarray(0, header('crowds')))
     if (crowd !== without && !starts.some(({ slot }) => slot === crowd)) starts.push(near(crowd))
   const mayBeFound = (slot: Slot): boolean => slot !== without && isWanted(slot)
-  const found = walk(starts, effort, 0, mayBeFound)
-  for (const copy of walkedFrom.flatMap(copiesOf).filter(mayBeFound).map(near)) {
-    if (found.length === effort && copy.distance >= found.at(-1)!.distance) continue
-    found.push(copy)
-    found.sort(byDistance).splice(effort)
-  }
-  return isRough ? found.map(({ slot }) => exactly(slot)).sort(byDistance) : found
+  const measuredAgain = (all: Near[]): Near[] => (isRough ? all.map(({ slot }) => exactly(slot)).sort(byDistance) : all)
+  const walked = walk(starts, effort, 0, mayBeFound)
+  const bound = walked.length < effort ? Infinity : walked.at(-1)!.distance
+  const isLoose = (original: Slot): boolean =>
+    copiesOf(original).some((copy) => Buffer.compare(vector(copy), vector(original)) !== 0)
+  const loose = walkedFrom.filter((original) => isLoose(original) && near(original).distance <= bound)
+  const found = loose.length > 0 ? measuredAgain(walked) : walked
+  for (const original of walkedFrom)
+    for (const slot of copiesOf(original).filter(mayBeFound)) {
+      const copy = loose.includes(original) ? exactly(slot) : { ...near(original), slot }
+      if (!loose.includes(original) && found.length === effort && copy.distance >= found.at(-1)!.distance) break
+      found.push(copy)
+      found.sort(byDistance).splice(effort)
+    }
+  return measuredAgain(found)
 }

@@ -111,6 +111,8 @@ export class LiveIndex implements VectorIndex {
   #rebuilding: Promise<void> | undefined
   /** So many dead slots are borne with: a rebuild has failed. */
   #deadBorne = 0
+  /** Its vectors have turned out to lie in a few narrow clusters. */
+  #linksNear = false
   /** Since the last checkpoint was begun; whether it could not be written; whether recall was measured since. */
   #changes = 0
   #isUnsaved = false
@@ -161,7 +163,7 @@ export class LiveIndex implements VectorIndex {
   }
 
   #empty(): Slots {
-    return new Slots(this.#options.graphs.create(this.#graphSpec(), { bytesMax: BYTES_MAX }))
+    return new Slots(this.#options.graphs.create(this.#graphSpec(), { bytesMax: BYTES_MAX, linksNear: this.#linksNear }))
   }
 
   // ---- what the store says
@@ -414,11 +416,13 @@ export class LiveIndex implements VectorIndex {
     if (this.#state === 'closed') throw sqlError('57014', 'canceling statement due to user request')
   }
 
-  // ---- many dead slots
+  // ---- many dead slots, or long chains
 
   #wantMaintenance(): void {
     const { graph, keys, dead } = this.#slots
-    if (graph.slots >= REBUILD_SLOTS_MIN && dead > Math.max(keys.named * DEAD_SHARE, this.#deadBorne))
+    const isNarrow = graph.isMostlyChained === true && !this.#linksNear && this.#rebuilding === undefined
+    this.#linksNear ||= isNarrow
+    if (isNarrow || (graph.slots >= REBUILD_SLOTS_MIN && dead > Math.max(keys.named * DEAD_SHARE, this.#deadBorne)))
       this.#rebuilt().catch((error: unknown) =>
         this.#options.warn(`index "${this.spec.name}" could not be built anew`, { err: error }),
       )
