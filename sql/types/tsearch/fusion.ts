@@ -13,8 +13,8 @@ export const FUSION_FUNCTIONS: FunctionTable = {
     if (sum === 0) throw sqlError('22012', 'division by zero')
     return 1 / sum
   }),
-  /** Calls in FROM never come here: sql/binder/select/hybrid-search.ts writes them out. */
+  /** Plain calls in FROM never come here: sql/binder/select/hybrid-search.ts writes them out. */
   alopex_hybrid_search: set(() => () => {
-    throw notSupported('alopex_hybrid_search outside of FROM')
+    throw notSupported('alopex_hybrid_search outside of FROM, in ROWS FROM or WITH ORDINALITY')
   }),
 }
