@@ -138,9 +138,15 @@ export function removeObject(txn: Txn, database: Oid, object: number): void {
   txn.remove(objectKey(database, object))
 }
 
-export function* objects(txn: Txn, database: Oid): Iterable<readonly [object: number, row: LargeObject]> {
+/** `isNewest`: as they are now, not as the snapshot has them. */
+export function* objects(
+  txn: Txn,
+  database: Oid,
+  isNewest = false,
+): Iterable<readonly [object: number, row: LargeObject]> {
   const prefix = indexPrefix(database, STORAGE, PRIMARY_INDEX)
-  for (const [key, value] of rows(txn.scan(prefixSpan(prefix))))
+  const span = prefixSpan(prefix)
+  for (const [key, value] of rows(isNewest ? txn.scanNewest(span) : txn.scan(span)))
     yield [numberAt(key, prefix.length), JSON.parse(value.toString()) as LargeObject]
 }
 export function* pages(txn: Txn, database: Oid): Iterable<readonly [object: number, page: number, bytes: Uint8Array]> {

@@ -28,6 +28,7 @@ import { ownPublication } from './foreign/publications.ts'
 import { findColumn } from './indexes/index-make.ts'
 import { objectNumber, requireObjectOwner } from './large-objects.ts'
 import { NAMED_TYPES, ownNamed, partsOf } from './named-objects.ts'
+import { holdRole } from './privileges/role-locks.ts'
 import { ownOperator } from './routines/operators.ts'
 import { requireCallable } from './routines/routine-names.ts'
 import { ownStatistics } from './statistics.ts'
@@ -62,6 +63,7 @@ export function registerComment(): void {
       return 'COMMENT'
     }
     const [classOid, object, sub] = await ownedObject(ddl, node)
+    if (classOid === CLASS.role) holdRole(ddl, object)
     if (classOid !== CLASS.relation) await holdAsSeen(ddl, { classOid, object, sub }, 'share-update-exclusive')
     setComment(ddl, classOid, object, sub, node.comment ?? '')
     return 'COMMENT'

@@ -98,10 +98,11 @@ export function defineDdl<K extends TagOf>(
           followExtensions(ddl.editor, mark)
           holdTexts(ddl, mark)
           await lockDependencies(ddl, mark, committed)
-          await lockRoles(ddl, mark, committed)
           await lockLabels(ddl, mark, committed)
         }
         grantDefaults(ddl.editor, mark)
+        // Last, as default privileges name roles too.
+        if (session.transaction.txn === txn) await lockRoles(ddl, mark, committed)
         await ddl.editor.settled()
         await commandEnds(ddl, body, name, mark)
         return result

@@ -6,6 +6,7 @@ import { memberships } from '../catalog/privileges/privileges.ts'
 import { sqlError } from '../types/error.ts'
 import { type Ddl, roleOf } from './context.ts'
 import { owned } from './privileges/owned-rows.ts'
+import { lockRolesOfObject } from './privileges/role-locks.ts'
 
 export function objectNumber(node: Node): number {
   const text = 'Integer' in node ? String(node.Integer.ival ?? 0) : 'Float' in node ? (node.Float.fval ?? '') : ''
@@ -34,12 +35,14 @@ export function requireObjectOwner(ddl: Ddl, object: number): LargeObject {
 }
 
 /** Of one that is locked. */
-export function changeLargeObject({ session }: Ddl, object: number, row: LargeObject): void {
+export function changeLargeObject(ddl: Ddl, object: number, row: LargeObject): void {
+  const { session } = ddl
+  lockRolesOfObject(ddl, row, requireLargeObject(ddl, object, true))
   putObject(session.transaction.ensure(), session.databaseOid, object, row)
 }
 
 const ofRole = ({ session }: Ddl, role: Oid): number[] =>
-  [...objects(session.transaction.ensure(), session.databaseOid)]
+  [...objects(session.transaction.ensure(), session.databaseOid, true)]
     .filter(([, row]) => row.owner === role || (row.acl ?? []).some((item) => item.startsWith(`${role}=`)))
     .map(([object]) => object)
 

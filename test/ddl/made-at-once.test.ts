@@ -3,11 +3,13 @@ import { expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
 
 /** Gives the second one's answer. */
-async function race(first: string, second: string, last = 'commit') {
+async function race(first: string, second: string, last = 'commit', before?: string) {
   const { ask, close } = await openEmbedded()
   onTestFinished(close)
   await ask(`create role r; create table t (i int); create type c as (i int); create publication p`)
   await ask('create domain d int; create domain over_d d; create table of_d (a d)')
+  await ask('select lo_create(5)')
+  if (before !== undefined) await ask(before)
   await ask(`begin; ${first}`, 'first')
   const waiting = ask(second, 'second')
   await expect
@@ -38,13 +40,38 @@ test('default privileges of both are kept', async () => {
   expect(await ask(`create table n (); select relacl from pg_class where relname = 'n'`)).toContain('r=ar/')
 })
 
-test.each(['alter table t owner to r', 'grant select (i) on t to r', 'create policy n on t to r'])(
-  'nothing is left to a role that is gone: %s',
-  async (statement) => {
-    expect((await race(statement, 'drop role r')).answer).toContain('2BP01')
-    expect((await race('drop role r', statement)).answer).toContain('42704')
-  },
-)
+test.each([
+  'alter table t owner to r',
+  'grant select (i) on t to r',
+  'create policy n on t to r',
+  'set role r; select lo_create(6)',
+  'alter large object 5 owner to r',
+  'grant select on large object 5 to r',
+])('nothing is left to a role that is gone: %s', async (statement) => {
+  expect((await race(statement, 'drop role r')).answer).toContain('2BP01')
+  expect((await race('drop role r', statement)).answer).toContain('42704')
+})
+
+test('REASSIGN OWNED gives no large object to a role that is gone', async () => {
+  const before = 'create role former; alter large object 5 owner to former'
+  const reassign = 'reassign owned by former to r'
+  expect((await race(reassign, 'drop role r', 'commit', before)).answer).toContain('2BP01')
+  expect((await race('drop role r', reassign, 'commit', before)).answer).toContain('42704')
+})
+
+test('default privileges give nothing to a role that is gone', async () => {
+  const before = 'alter default privileges grant select on tables to r'
+  const [create, drop] = ['create table n ()', 'drop owned by r; drop role r']
+  expect((await race(create, drop, 'commit', before)).answer).toContain('2BP01')
+  expect((await race(drop, create, 'commit', before)).answer).toContain('42704')
+})
+
+test('no comment is left on a role that is gone', async () => {
+  const comment = `comment on role r is 'left'`
+  const { ask } = await race(comment, 'drop role r')
+  expect(await ask(`select from pg_shdescription where description = 'left'`)).toContain('SELECT 0')
+  expect((await race('drop role r', comment)).answer).toContain('42704')
+})
 
 test('a name of statistics is given once, whatever their tables', async () => {
   const on = (table: string) => `create table ${table} (a int, b int); create statistics s on a, b from ${table}`

@@ -4,11 +4,13 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TableLockMode, WaitPolicy } from '../../../storage/kv/kv.ts'
+import type { LargeObject } from '../../access/large-objects.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog, Descriptor } from '../../catalog/catalog.ts'
-import { CLASS } from '../../catalog/classes.ts'
+import { roleLock } from '../../catalog/lock-names.ts'
 import { rolesIn } from '../../catalog/privileges/acl.ts'
 import { Busy } from '../../catalog/store/editor.ts'
+import { requireNotDropped } from '../../session/dropped-roles.ts'
 import { sqlError } from '../../types/error.ts'
 import type { Ddl } from '../context.ts'
 import { committedCatalog, waitFor } from '../drop/dependency-locks.ts'
@@ -22,7 +24,7 @@ interface Naming {
 }
 const PARTS = ['columns', 'grantedSystemColumns', 'policies', 'statisticsObjects', 'memberOf'] as const
 
-export function rolesNamedBy(row: Descriptor): Oid[] {
+export function rolesNamedBy(row: Descriptor | LargeObject): Oid[] {
   const found: Oid[] = []
   const add = ({ owner, role, roles, acl }: Naming): void => {
     if (owner !== undefined) found.push(owner)
@@ -52,6 +54,20 @@ export async function lockRoles(ddl: Ddl, mark: number, before: Catalog): Promis
   }
 }
 
+/** The same for a large object, which is not among the catalog's changes. Throws Busy, 42704. */
+export function lockRolesOfObject(ddl: Ddl, row: LargeObject, old: LargeObject): void {
+  const known = rolesNamedBy(old)
+  for (const role of rolesNamedBy(row)) if (!known.includes(role)) holdRole(ddl, role)
+}
+
+/** Keeps DROP ROLE away until the transaction ends. Throws Busy, 42704. */
+export function holdRole(ddl: Ddl, role: Oid): void {
+  if (role < FIRST_USER_OID) return
+  const lock = lockOf(ddl, role, 'access-share')
+  if (lock('skip') === false) throw new Busy('55P03', 'could not obtain lock on a role', lock)
+  requireNotDropped(ddl.session, role)
+}
+
 /** Throws Busy, so that the statement looks at everything anew after the wait. */
 export async function lockRoleToDrop(ddl: Ddl, role: Oid): Promise<void> {
   const lock = lockOf(ddl, role, 'access-exclusive')
@@ -62,4 +78,4 @@ export async function lockRoleToDrop(ddl: Ddl, role: Oid): Promise<void> {
 const lockOf =
   ({ session }: Ddl, role: Oid, mode: TableLockMode) =>
   (policy: WaitPolicy) =>
-    session.transaction.ensure().lockTarget(`object 0:${CLASS.role}:${role}:0`, mode, policy)
+    session.transaction.ensure().lockTarget(roleLock(role), mode, policy)

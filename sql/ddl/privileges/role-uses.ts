@@ -54,7 +54,7 @@ export function roleUses(ddl: Ddl, role: Oid): string[] {
       if (row.owner === role) out.push(`owner of ${describe(ddl, CLASS_OF[kind], row.oid)}`)
   for (const row of ddl.editor.ownAll('user-mapping'))
     if (row.role === role) out.push(`owner of ${describe(ddl, CLASS.userMapping, row.oid)}`)
-  for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid)) {
+  for (const [object, row] of objects(ddl.session.transaction.ensure(), ddl.session.databaseOid, true)) {
     if (row.owner === role) out.push(`owner of large object ${object}`)
     else if (has(row.acl)) out.push(`privileges for large object ${object}`)
   }
@@ -69,7 +69,7 @@ export function roleUses(ddl: Ddl, role: Oid): string[] {
     let count = 0
     for (const kind of DESCRIPTOR_KINDS)
       for (const row of other.ownAll(kind)) if (!isPart(row) && rolesNamedBy(row).includes(role)) count++
-    for (const [, row] of objects(ddl.session.transaction.ensure(), database.oid))
+    for (const [, row] of objects(ddl.session.transaction.ensure(), database.oid, true))
       if (row.owner === role || has(row.acl)) count++
     if (count > 0) out.push(`${count} object${count === 1 ? '' : 's'} in database ${database.name}`)
   }

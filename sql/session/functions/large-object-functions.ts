@@ -16,7 +16,9 @@ import {
   truncate,
   writeBytes,
 } from '../../access/large-objects.ts'
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import { CLASS } from '../../catalog/classes.ts'
+import { roleLock } from '../../catalog/lock-names.ts'
 import { aclAllows, defaultAcl } from '../../catalog/privileges/acl.ts'
 import { memberships } from '../../catalog/privileges/privileges.ts'
 import { Pause } from '../../executor/operator.ts'
@@ -25,6 +27,7 @@ import { fileErrorWords } from '../../types/file-error.ts'
 import { type FunctionTable, scalar } from '../../types/function.ts'
 import type { Int64 } from '../../types/value.ts'
 import type { Backend } from '../backend.ts'
+import { requireNotDropped } from '../dropped-roles.ts'
 import type { Marked } from '../transaction.ts'
 import { ofSession } from './session-function.ts'
 
@@ -133,8 +136,18 @@ function beginWriting(session: Backend, name: string): void {
   session.runner.beforeWrite(session.transaction.statementMark())
 }
 
+/** DROP ROLE cannot see an object that is not committed yet. One lock serves all that the transaction makes. */
+function lockOwner(session: Backend): void {
+  const role = session.userOid
+  if (role < FIRST_USER_OID) return
+  const target = roleLock(role)
+  session.suspend(() => session.transaction.ensure().lockTarget(target, 'access-share', 'wait'), 'Lock', target)
+  requireNotDropped(session, role)
+}
+
 function create(session: Backend, wanted: number): number {
   beginWriting(session, 'lo_create()')
+  lockOwner(session)
   const txn = session.transaction.ensure()
   const isTaken = (object: number): boolean => {
     const key = objectKey(session.databaseOid, object)
