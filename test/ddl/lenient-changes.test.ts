@@ -19,6 +19,15 @@ test('USING INDEX gives each partition its key', async () => {
   expect(await db.ask('INSERT INTO p VALUES (1), (1)')).toContain('23505')
 })
 
+test("a partition's check under its parent's name is said to go with the parent's", async () => {
+  const check = 'CONSTRAINT small CHECK (a < 25)'
+  await db.ask(`CREATE TABLE p (a int, ${check}) PARTITION BY LIST (a)`)
+  expect(await db.ask(`CREATE TABLE c PARTITION OF p (${check}) DEFAULT`)).not.toContain('WARNING')
+  expect(await db.ask(`ALTER TABLE c ADD ${check}`)).toContain(
+    `WARNING: constraint "small" of partition "c" will be dropped with its parent's\nALTER TABLE`,
+  )
+})
+
 test('the options of an operator class go with it', async () => {
   await db.ask(`CREATE TABLE t (a tsvector); CREATE INDEX i ON t USING gist (a tsvector_ops (siglen = 10));
     ALTER TABLE t ALTER a TYPE point USING NULL`)

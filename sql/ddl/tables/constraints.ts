@@ -69,8 +69,13 @@ async function addCheck(ddl: Ddl, tableOid: Oid, node: Constraint, adding: Addin
   requireUsageIn(ddl, check)
   const named = node.conname !== undefined && node.conname !== ''
   const known = named ? constraintNamed(table, node.conname!) : undefined
-  if (known?.inheritance?.local === false && sameExpression(known.check, check))
-    return mergeCheck(ddl, table, known, node)
+  if (known?.inheritance?.local === false && sameExpression(known.check, check)) {
+    const merged = mergeCheck(ddl, table, known, node)
+    // PostgreSQL refuses. It cannot become the partition's own: the ATTACH PARTITION of a dump would undo that.
+    if (table.bound !== undefined && !adding.fresh)
+      warning(ddl, '42710', `constraint "${known.name}" of partition "${table.name}" will be dropped with its parent's`)
+    return merged
+  }
   if (named && adding.fresh && constraintNamed(table, node.conname!)?.type === 'c')
     throw sqlError('42710', `check constraint "${node.conname}" already exists`)
   if (named) requireFree(table, node.conname!)
