@@ -61,19 +61,19 @@ export async function childrenOf(
   mode: TableLockMode = 'access-exclusive',
   allowed: Allowed = requireAlterable,
 ): Promise<readonly RelationRow[]> {
-  const children = await lockChildren(ddl, table.oid, mode, allowed)
+  const children = await lockChildren(ddl, table, mode, allowed)
   for (const child of children) requireNotInUse(ddl, child, 'ALTER TABLE')
   return children
 }
 
 async function lockChildren(
   ddl: Ddl,
-  table: Oid,
+  { oid }: Pick<RelationRow, 'oid'>,
   mode: TableLockMode,
   allowed: Allowed,
 ): Promise<readonly RelationRow[]> {
-  for (const child of ddl.editor.children(table)) await lockRelation(ddl, child.oid, mode)
-  const children = ddl.editor.children(table)
+  for (const child of ddl.editor.children(oid)) await lockRelation(ddl, child.oid, mode)
+  const children = ddl.editor.children(oid)
   for (const child of children) allowed(ddl, child)
   return children
 }
@@ -97,7 +97,7 @@ export async function lockToRename(
 ): Promise<ReadonlySet<Oid>> {
   const family = new Set([oid])
   for (const each of family)
-    for (const child of await lockChildren(ddl, each, 'access-exclusive', allowed)) family.add(child.oid)
+    for (const child of await lockChildren(ddl, { oid: each }, 'access-exclusive', allowed)) family.add(child.oid)
   return family
 }
 
@@ -293,7 +293,9 @@ async function shareConstraint(ddl: Ddl, oid: RelationRow['oid'], row: Constrain
   const table = current(ddl, oid)
   if (only || (row.type !== 'c' && table.partitioning === undefined) || row.noInherit === true) return
   const mode = row.type === 'f' ? 'share-row-exclusive' : 'access-exclusive'
-  for (const { oid: child } of await childrenOf(ddl, table, mode, row.type === 'c' ? requireAlterable : anyChild)) {
+  // A unique constraint only gives partitions an index, which disturbs neither a cursor nor a pending trigger.
+  const lock = row.type === 'u' ? lockChildren : childrenOf
+  for (const { oid: child } of await lock(ddl, table, mode, row.type === 'c' ? requireAlterable : anyChild)) {
     // Keys are shared with all levels at once, and who names a partition further down has locked nothing above it.
     if (row.type !== 'c') await lockPartitions(ddl, child, mode)
     if (row.type === 'c') await shareCheck(ddl, table, child, row)
