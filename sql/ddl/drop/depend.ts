@@ -17,6 +17,8 @@ export interface DropItem {
   /** Why it goes: named by the statement, a part or companion of something that goes, or only by CASCADE. */
   original: boolean
   silent: boolean
+  /** It has a normal dependency on something that goes, even if it is a part too. */
+  normal: boolean
   /** What it depends on, in the walk. */
   readonly through: ObjectAddress | undefined
 }
@@ -41,7 +43,7 @@ export function dropList(ddl: Ddl, graph: Graph, targets: readonly ObjectAddress
     listed.get(whole(address))?.find((item) => covers(item.address, address))
   const visit = (
     address: ObjectAddress,
-    flags: { original: boolean; silent: boolean },
+    flags: Pick<DropItem, 'original' | 'silent' | 'normal'>,
     stack: Frame | undefined,
   ): void => {
     if (onStack(stack, address)) return
@@ -49,6 +51,7 @@ export function dropList(ddl: Ddl, graph: Graph, targets: readonly ObjectAddress
     if (known !== undefined) {
       known.original ||= flags.original
       known.silent ||= flags.silent
+      known.normal ||= flags.normal && known.address.sub === address.sub
       return
     }
     // A share that is taken for itself alone would leave the whole with a hole.
@@ -67,9 +70,12 @@ export function dropList(ddl: Ddl, graph: Graph, targets: readonly ObjectAddress
         )
       }
       if (onStack(stack, owner)) continue
-      visit(owner, { original: false, silent: false }, stack)
+      visit(owner, { original: false, silent: false, normal: true }, stack)
       // The whole has taken its part with it.
-      if (itemOf(address) !== undefined) return
+      const taken = itemOf(address)
+      if (taken === undefined) continue
+      taken.normal ||= flags.normal
+      return
     }
     const frame: Frame = { address, below: stack }
     const edges = (graph.dependents.get(whole(address)) ?? []).filter(
@@ -80,13 +86,14 @@ export function dropList(ddl: Ddl, graph: Graph, targets: readonly ObjectAddress
     const sorted = [...edges].sort(
       (a, b) => b.from.object - a.from.object || a.from.classOid - b.from.classOid || a.from.sub - b.from.sub,
     )
-    for (const edge of sorted) visit(edge.from, { original: false, silent: edge.type !== 'n' }, frame)
+    for (const edge of sorted)
+      visit(edge.from, { original: false, silent: edge.type !== 'n', normal: edge.type === 'n' }, frame)
     if (itemOf(address) !== undefined) return
-    const item = { address, original: flags.original, silent: flags.silent, through: stack?.address }
+    const item = { address, ...flags, through: stack?.address }
     list.push(item)
     listed.set(whole(address), [...(listed.get(whole(address)) ?? []), item])
   }
-  for (const target of targets) visit(target, { original: true, silent: false }, undefined)
+  for (const target of targets) visit(target, { original: true, silent: false, normal: false }, undefined)
   return list
 }
 

@@ -31,6 +31,8 @@ import { type Command, fatesOf, PARTS, without } from './changed-objects.ts'
 type Address = Partial<Pick<DroppedObject, 'sub' | 'names' | 'args'>> & {
   /** What it belongs to stays: unless a DROP has noted another reason, the command has named it. */
   readonly goesAlone?: boolean
+  /** It reads something that goes, which the dependencies do not say. */
+  readonly readsDropped?: boolean
 }
 type Add = (
   classOid: Oid,
@@ -55,11 +57,11 @@ const RELATIONS = {
 const wordOf = (row: RelationRow): string => (row.foreign === undefined ? RELATIONS[row.kind] : 'foreign table')
 const DEFAULTS_FOR = { r: 'tables', S: 'sequences', f: 'functions', T: 'types', n: 'schemas' } as const
 
-/** Why something goes: the command names it, it is a part of what goes (`silent`), or else CASCADE takes it. */
+/** Why something goes: the command names it, it needs something that goes (`normal`), both, or it is only a part of what goes. */
 interface Reason {
   readonly address: ObjectAddress
   readonly original: boolean
-  readonly silent: boolean
+  readonly normal: boolean
 }
 const reasons = new WeakMap<Command, Map<string, Reason>>()
 
@@ -92,7 +94,7 @@ export function droppedBy(ddl: Command, changes: readonly Change[]): readonly Dr
     const { sub = 0, names = [schema, name].filter((part) => part !== null), args = [], goesAlone = false } = address
     const reason = reasons.get(ddl)?.get(`${classOid} ${object} ${sub}`)
     const isOriginal = reason?.original ?? goesAlone
-    const isNormal = !isOriginal && reason?.silent === false
+    const isNormal = reason?.normal === true || address.readsDropped === true
     dropped.push({
       classOid,
       // The number of a default may be too large for an oid.
@@ -274,6 +276,7 @@ function addParts(old: RelationRow, row: RelationRow | undefined, schema: string
       address,
     )
   }
+  const goes = (column: number): boolean => row === undefined || row.columns[column - 1]?.dropped === true
   for (const constraint of old.constraints)
     if (row?.constraints.some((each) => each.oid === constraint.oid) !== true)
       add(
@@ -283,8 +286,13 @@ function addParts(old: RelationRow, row: RelationRow | undefined, schema: string
         schema,
         null,
         `${quoteIdentifier(constraint.name)} on ${whole}`,
-        { names: [schema, old.name, constraint.name] },
+        {
+          names: [schema, old.name, constraint.name],
+          readsDropped: constraint.type === 'c' && constraint.columns.some(goes),
+        },
       )
+  if (row === undefined && old.view !== undefined)
+    add(CLASS.rewrite, old.oid, 'rule', null, null, `"_RETURN" on ${whole}`, { names: [schema, old.name, '_RETURN'] })
   for (const word of ['TRIGGER', 'RULE', 'POLICY'] as const) {
     const { list, classOid } = PARTS[word]
     for (const part of old[list] ?? [])
