@@ -178,7 +178,10 @@ export class Graph {
     let memory: WebAssembly.Memory
     try {
       const initial = Math.min(layout.pagesMax, Math.ceil(layout.records / PAGE) + 1)
-      memory = new WebAssembly.Memory({ initial, maximum: layout.pagesMax, shared: true })
+      // V8 counts the size that a memory is made with towards its next full collection, but not what it grows by. These
+      // pages are over 100 MB, nearly all never touched: counted, they would cost a collection for every graph.
+      memory = new WebAssembly.Memory({ initial: 1, maximum: layout.pagesMax, shared: true })
+      memory.grow(initial - 1)
     } catch {
       throw sqlError('53200', 'out of memory', { detail: `Failed to reserve memory for a graph of vectors.` })
     }

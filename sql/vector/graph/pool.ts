@@ -1,6 +1,7 @@
 /**
- * The threads that work on graphs. Each starts when there is work for it. They share the memory of every graph they are
- * told of, and keep no process alive while they have nothing to do.
+ * The threads that work on graphs. Each starts when there is work for it, and keeps no process alive while it has nothing to do.
+ * A thread is given a graph's memory with its first task in that graph: taking it costs milliseconds and often a garbage
+ * collection, and there may be thousands of small graphs that never need a thread.
  */
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
@@ -22,6 +23,10 @@ interface Answer {
 
 interface Thread {
   readonly worker: Worker
+  /** The number of its context. */
+  readonly place: number
+  /** Those whose memory it has been given. */
+  readonly graphs: Set<number>
   readonly waiting: Map<number, { resolve: (result: Answer['result']) => void; reject: (error: unknown) => void }>
 }
 
@@ -57,15 +62,13 @@ export class GraphPool {
     invariant(!this.#closed && attachment.contexts.length === this.size, 'a context for every thread')
     const graph = ++this.#graphs
     this.#attached.set(graph, attachment)
-    this.#threads.forEach((thread, i) => {
-      if (thread !== undefined) this.#tell(thread.worker, i, graph, attachment)
-    })
     return graph
   }
 
   detach(graph: number): void {
     this.#attached.delete(graph)
-    for (const thread of this.#threads) thread?.worker.postMessage({ kind: 'detach', graph })
+    for (const thread of this.#threads)
+      if (thread?.graphs.delete(graph) === true) thread.worker.postMessage({ kind: 'detach', graph })
     if (!this.#closed) this.#collecting ??= setTimeout(() => this.#collect(), COLLECT_MS).unref()
   }
 
@@ -108,7 +111,7 @@ export class GraphPool {
   #thread(place: number): Thread {
     const worker = new Worker(new URL('./worker.js', import.meta.url), { execArgv: [] })
     const waiting: Thread['waiting'] = new Map()
-    const thread: Thread = { worker, waiting }
+    const thread: Thread = { worker, place, graphs: new Set(), waiting }
     worker.on('message', ({ id, result, error }: Answer) => {
       const task = waiting.get(id)
       waiting.delete(id)
@@ -127,21 +130,26 @@ export class GraphPool {
       fail(new Error('a thread of the vector indexes ended'))
     })
     worker.unref()
-    for (const [graph, attachment] of this.#attached) this.#tell(worker, place, graph, attachment)
     return thread
   }
 
-  #tell(worker: Worker, place: number, graph: number, { contexts, ...attachment }: Attachment): void {
-    worker.postMessage({ kind: 'attach', graph, ...attachment, ...contexts[place] })
+  #tell({ worker, place, graphs }: Thread, graph: number): void {
+    const attachment = this.#attached.get(graph)
+    if (attachment === undefined || graphs.has(graph)) return
+    const { contexts, ...shared } = attachment
+    worker.postMessage({ kind: 'attach', graph, ...shared, ...contexts[place] })
+    graphs.add(graph)
   }
 
   #ask(
-    { worker, waiting }: Thread,
+    thread: Thread,
     message: { kind: string; graph: number; until?: number; image?: Uint8Array },
     transfer: ArrayBuffer[] = [],
   ): Promise<Answer['result']> {
+    const { worker, waiting } = thread
     const id = ++this.#tasks
     return new Promise((resolve, reject) => {
+      this.#tell(thread, message.graph)
       waiting.set(id, { resolve, reject })
       worker.ref()
       worker.postMessage({ id, ...message }, transfer)

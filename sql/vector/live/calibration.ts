@@ -5,6 +5,7 @@
  * A query is a stored vector, asked as if it were not stored (`without`): where such queries lie is where others of their
  * kind will.
  */
+import pLimit from 'p-limit'
 import type { GraphHits, GraphSearch, Slot } from '../graph/graph.ts'
 import type { IndexGraph } from '../index-graph.ts'
 import { turn } from '../slices.ts'
@@ -54,6 +55,13 @@ const ASSUMED: readonly CalibrationRow[] = [
   { share: 1, depth: NEAR, effort: 500, recall: 0.99, error: 0 },
 ]
 
+/**
+ * So many graphs are measured at once. Each asks a query in every turn of the event loop: with a thousand partitions at once, a
+ * statement would wait for a thousand queries whenever it gives way.
+ */
+export const MEASURED_AT_ONCE = 4
+const inTurn = pLimit(MEASURED_AT_ONCE)
+
 export class Calibration {
   #table: readonly CalibrationRow[] = []
   /** By descending share. */
@@ -98,6 +106,15 @@ export class Calibration {
     if (number !== this.#runs) return false
     let ended = (): void => {}
     this.#running = new Promise((resolve) => (ended = resolve))
+    try {
+      return await inTurn(() => this.#measure(graph, linked, isOver, judging))
+    } finally {
+      this.#running = undefined
+      ended()
+    }
+  }
+
+  async #measure(graph: IndexGraph, linked: number, isOver: () => boolean, judging?: () => Judge): Promise<boolean> {
     let judge: Judge | undefined
     try {
       // A commit that is being followed is to be seen.
@@ -121,8 +138,6 @@ export class Calibration {
       return true
     } finally {
       judge?.close()
-      this.#running = undefined
-      ended()
     }
   }
 
