@@ -73,6 +73,14 @@ describe('alopex_hybrid_search in a kept text', () => {
     await expectFound()
   })
 
+  test('a rule needs the key at once', async () => {
+    await run('create table docs (body text, e vector(2)); create table asking (q text)')
+    expect(
+      await db.ask(`create rule searching as on insert to asking do also
+        select id from alopex_hybrid_search(${PLAIN.replace('?', 'new.q')})`),
+    ).toContain('ERROR 55000')
+  })
+
   test('a body that only reads cannot wait for the key', async () => {
     await run('create table docs (body text, e vector(2)); set check_function_bodies = off')
     expect(

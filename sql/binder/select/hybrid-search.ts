@@ -58,9 +58,9 @@ export function hybridSearch(b: BindContext, node: RangeFunction): RangeSubselec
   const vectorName = constantText(args[3])
   if (tableName === undefined || textName === undefined || vectorName === undefined)
     throw notSupported(`${NAME} with a table or column name that is not a constant`)
-  const table = tableOf(b, tableName)
-  const text = columnOf(b, table, textName, fn.FuncCall.location)
-  const vector = columnOf(b, table, vectorName, fn.FuncCall.location)
+  const { table, told } = tableOf(b, tableName)
+  const text = columnOf(told, table, textName, fn.FuncCall.location)
+  const vector = columnOf(told, table, vectorName, fn.FuncCall.location)
   const vectorType = b.catalog.typeRow(vector.type)
   if (vectorType === undefined || !VECTOR_TYPES.has(vectorType.name))
     throw errorAt(
@@ -106,23 +106,27 @@ function constantText(node: Node | undefined): ConstantText | undefined {
   return sval?.sval === undefined ? undefined : { text: sval.sval, location }
 }
 
+const untold = ({ mentions: _, ...b }: BindContext): BindContext => b
+
 /** Noted like a regclass literal, so that a kept text has it with its schema and follows it (ddl/kept-texts.ts). */
-function tableOf(b: BindContext, { text, location }: ConstantText): RelationRow {
+function tableOf(b: BindContext, { text, location }: ConstantText): { table: RelationRow; told: BindContext } {
   const { names } = b.typeContext
-  const table = usedTable(b, text) ?? (names && b.catalog.relation(names.findRelation(text)))
+  const used = usedTables(b, text)
+  const table = used.length === 1 ? used[0] : names && b.catalog.relation(names.findRelation(text))
   if (table === undefined) throw sqlError('42P01', `relation "${text}" does not exist`)
+  // Which of them was meant is not known, so no rename is followed.
+  if (used.length > 1) return { table, told: untold(b) }
   mention(b, 'regclass', table.oid, location)
   b.mentions?.push({ kind: 'constant', location, type: OID.regclass, value: table.oid })
-  return table
+  return { table, told: b }
 }
 
 /** Earlier releases kept the name without its schema: it means the table of that name on which the text depends. */
-function usedTable(b: BindContext, text: string): RelationRow | undefined {
+function usedTables(b: BindContext, text: string): RelationRow[] {
   const parts = splitQualified(text)
-  if (parts.length > 1) return undefined
+  if (parts.length > 1) return []
   const used = [...(b.uses ?? b.storedUses ?? [])].flatMap((each) => b.catalog.relation(each) ?? [])
-  const namesakes = used.filter(({ name }) => name === parts[0])
-  return namesakes.length === 1 ? namesakes[0] : undefined
+  return used.filter(({ name }) => name === parts[0])
 }
 
 function columnOf(b: BindContext, table: RelationRow, name: ConstantText, location: number | undefined): ColumnRow {
@@ -194,8 +198,8 @@ function queryText(
 ): string {
   const [, , query, , queryVector, matchCount, rrfK, candidates] = args
   const primary = table.constraints.find((each) => each.type === 'p')
-  // A dump has functions before keys: a text that is only read for what it names does without one.
-  if (primary === undefined && b.mentions === undefined)
+  // A dump has functions before keys: a body or stored rule that is only read for what it names does without one.
+  if (primary === undefined && (b.mentions === undefined || (b.routine ?? b.storedUses) === undefined))
     throw sqlError('55000', `${NAME} needs a primary key on "${table.name}"`)
   const from = `${schemaOf(b, table.namespace)}.${quoteIdentifier(table.name)} AS "*t"`
   const own = (column: ColumnRow): string => `"*t".${quoteIdentifier(column.name)}`
