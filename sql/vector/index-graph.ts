@@ -15,8 +15,8 @@ export interface IndexGraph {
   readonly slots: number
   /** How many of them are dead. */
   readonly dead: number
-  /** Searches would be quicker in one that is made with `linksNear`. */
-  readonly isMostlyChained?: boolean
+  /** Searches would do better in one that is made with `linksNear`. */
+  readonly needsNearLinked?: boolean
   /** Memory in use. */
   readonly bytes: number
   /** Throws 53200 beyond the limit. */

@@ -115,6 +115,55 @@ test.each(['l2', 'cosine'] as const)('%s: near copies are told apart, and hide n
   await check(graph, isThere)
 })
 
+/** With what it has measured. */
+async function nearest(graph: Graph, query: Uint8Array) {
+  const search = graph.search(query, { effort: 40 })
+  const hits = (await search.next())!
+  search.close()
+  return { ...hits, visited: search.visited }
+}
+
+const floatsOf = (vector: Uint8Array) => new Float32Array(vector.buffer)
+const moved = (vector: Uint8Array, by: Uint8Array, factor = 1) =>
+  new Uint8Array(floatsOf(vector).map((n, i) => n + floatsOf(by)[i]! * factor).buffer)
+
+test('equal vectors come before the near copies among them', async () => {
+  const { around, stored, queries } = sample(0, 0)
+  const [own] = queries as [Uint8Array]
+  const mixed = Array.from({ length: 600 }, (_, i) => (i % 5 === 1 ? moved(own, around(1e-3)) : own))
+  const { distances } = await nearest(await linked(SPEC, [...stored, ...mixed]), own)
+  expect([...distances]).toEqual(new Array(40).fill(0))
+})
+
+test('of many clusters of near copies a search measures its own', async () => {
+  const { around, queries } = sample(0, 0)
+  const all = Array.from({ length: 5000 }, (_, i) => moved(queries[i % 50]!, around(1e-3)))
+  const { slots, visited } = await nearest(await linked(SPEC, all), all[4321]!)
+  expect(slots[0]).toBe(4321)
+  expect(visited).toBeLessThan(600)
+})
+
+test('vectors along a line, in any order, are no copies of each other', async () => {
+  const [from, along] = sample(0, 0).queries as [Uint8Array, Uint8Array]
+  const all = Array.from({ length: 6000 }, (_, i) => moved(from, along, (crc32(`${i}`) / 2 ** 32) * 0.3))
+  const graph = await linked(SPEC, all)
+  const distances = []
+  for (const vector of all.slice(0, 300)) distances.push((await nearest(graph, vector)).distances[0]!)
+  expect(distances.filter((distance) => distance > 0).length).toBeLessThan(5)
+  expect(graph.needsNearLinked).toBe(false)
+})
+
+test('a graph whose nodes close in on a chain asks to be built otherwise, also after a restore', async () => {
+  const { around, stored, queries } = sample(0, 0)
+  const [own] = queries as [Uint8Array]
+  const copies = Array.from({ length: 20 }, () => moved(own, around(5e-3)))
+  const graph = await linked(SPEC, [...stored, ...copies])
+  expect(graph.needsNearLinked).toBe(false)
+  for (let i = 0; i < 100; i++) graph.link(graph.append(moved(own, around(0.027)), 1))
+  expect(graph.needsNearLinked).toBe(true)
+  expect((await Graph.restore(SPEC, LIMITS, graph.checkpoint(graph.slots))).needsNearLinked).toBe(true)
+})
+
 test('linked by threads, and once more, they come before all others, each once, round after round', async () => {
   const pool = new GraphPool(2)
   onTestFinished(() => pool.close())

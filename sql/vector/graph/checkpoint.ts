@@ -40,6 +40,9 @@ export interface Written {
   readonly upperUsed: number
   /** Walks measure codes, 1 or 0. */
   readonly coded: number
+  /** Likewise, as in graph.c. Earlier releases wrote neither. */
+  readonly linksNear: number | undefined
+  readonly hidesChain: number | undefined
 }
 
 const kindOf = ({ element, metric, dimensions, m }: GraphSpec): string => `${element} ${metric} ${dimensions} ${m}`
@@ -56,10 +59,10 @@ export function* blocksOf(
   layout: Layout,
   graph: Written & { readonly linked: number; readonly views: () => Views },
 ): Generator<Uint8Array> {
-  const { slots, linked, entry, upperUsed, coded, views } = graph
+  const { slots, linked, entry, upperUsed, coded, linksNear, hidesChain, views } = graph
   /** Where the upper lists of slots that are not linked begin: they lie in the order of slots. */
   let upperLinked = upperUsed
-  const head = { version: VERSION, kind: kindOf(spec), slots, entry, upperUsed, coded }
+  const head = { version: VERSION, kind: kindOf(spec), slots, entry, upperUsed, coded, linksNear, hidesChain }
   yield sealed(Buffer.from(JSON.stringify(head)))
   const width = listBytes(2 * spec.m)
   const chunk = chunkOf(width)
@@ -134,7 +137,7 @@ export async function fillFrom(
   if (head.version !== VERSION && head.version !== OLDEST_VERSION)
     throw new CheckpointError(`version ${head.version} is not ${VERSION}`)
   if (head.kind !== kindOf(spec)) throw new CheckpointError(`a graph of ${head.kind} is not one of ${kindOf(spec)}`)
-  const { slots, entry, upperUsed, coded } = head
+  const { slots, entry, upperUsed, coded, linksNear, hidesChain } = head
   if (!(slots <= layout.slotsMax && entry <= slots && upperUsed <= layout.upperEnd - layout.upper))
     throw new CheckpointError('it is larger than the graph may be')
   const views = filling.reserve(endOf(layout, slots))
@@ -153,7 +156,7 @@ export async function fillFrom(
   checkUpper(last.value, spec.m, slots)
   views.bytes.set(last.value, layout.upper)
   if ((await contents.next()).done !== true) throw new CheckpointError('there are more blocks than slots')
-  return { slots, entry, upperUsed, coded }
+  return { slots, entry, upperUsed, coded, linksNear, hidesChain }
 }
 
 async function* contentsOf(

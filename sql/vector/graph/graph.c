@@ -33,6 +33,7 @@ typedef struct {
   u32 coded, tried, poor;       /* coded: walks measure codes, or upper halves; tried, poor: how well they did */
   u32 dead;                     /* slots; the owner counts them */
   u32 links_near, far_back;     /* links_near: only equal vectors are chained; far_back: how many exceed LOOSE_LONG */
+  u32 hides_chain;              /* nodes lie between the copies of a loose one */
   u32 crowds, crowd[CROWDS_MAX];
 } Graph;
 
@@ -613,8 +614,11 @@ static u32 original_among(const Graph *g, const Query *q, u32 slot, const i64 *n
   return NO_SLOT;
 }
 
-/* In so many dimensions (groups of four) no vectors come to lie between near copies; the candidate that tells how far others are. */
-enum { NEAR_GROUPS_MIN = 6, NEAR_MEASURE = 16 };
+/* Of near copies: their least dimensions, in groups of four, and the candidates that show what lies around them. */
+enum { NEAR_GROUPS_MIN = 6, NEAR_AROUND = 16 };
+/* The relative square of a cosine of 0.9999, and that of twice the distance. */
+#define NEAR_SQUARE 2e-4f
+#define NEAR_REACH (4 * NEAR_SQUARE)
 
 /* The square of the distance to a stored vector, as a share of the query's own square. */
 static float relative_square(const Graph *g, const Query *q, u32 slot) {
@@ -624,17 +628,27 @@ static float relative_square(const Graph *g, const Query *q, u32 slot) {
 }
 
 /*
- * The candidate that a slot nearly equals, or NO_SLOT: their cosine would be 0.9999, and others are thirty times as far. Equal
- * vectors are cheaper in a chain of their own, so one that comes twice in a row begins one, and no other joins it.
+ * The candidate that a slot nearly equals, or NO_SLOT. A chain is found only through its original, so no nodes may come to lie
+ * between: others have to be thirty times as far, and all about equally far, which they are not along a line or in a plane.
+ * Where nodes close in on a loose chain all the same, the graph says so.
+ *
+ * Equal vectors are cheaper in a chain of their own, so one that comes twice in a row begins one, and no other joins it.
  */
-static u32 near_original_among(const Graph *g, const Query *q, u32 slot, const i64 *near, u32 count) {
+static u32 near_original_among(Graph *g, const Query *q, u32 slot, const i64 *near, u32 count) {
   u32 element = g->kind >> 3;
-  if (g->links_near || element == BIT || element == SPARSE || g->groups < NEAR_GROUPS_MIN || count < 2) return NO_SLOT;
-  u32 last = (count < NEAR_MEASURE ? count : NEAR_MEASURE) - 1;
-  for (u32 i = 0; i < last; i++) {
+  if (g->links_near || element == BIT || element == SPARSE || g->groups < NEAR_GROUPS_MIN) return NO_SLOT;
+  if (count < NEAR_AROUND || !(relative_square(g, q, slot_of(near[0])) <= NEAR_REACH)) return NO_SLOT;
+  float around = relative_square(g, q, slot_of(near[NEAR_AROUND - 1]));
+  if (around <= NEAR_REACH) {
+    for (u32 i = 0; i < count; i++)
+      if (has_loose_chain(g, slot_of(near[i]))) __atomic_store_n(&g->hides_chain, 1, __ATOMIC_SEQ_CST);
+    return NO_SLOT;
+  }
+  if (2 * relative_square(g, q, slot_of(near[count / 3])) < relative_square(g, q, slot_of(near[count - 1]))) return NO_SLOT;
+  for (u32 i = 0; i < NEAR_AROUND; i++) {
     u32 other = slot_of(near[i]), first = first_copy(g, other);
     float square = relative_square(g, q, other);
-    if (!(square <= 2e-4f && square < 1e-3f * relative_square(g, q, slot_of(near[last])))) break;
+    if (!(square <= NEAR_SQUARE && square < 1e-3f * around)) break;
     if (other == slot || role(g, other) == COPY) continue;
     if (first == NO_SLOT || (is_loose(g, first) && !are_equal(g, slot, first))) return other;
   }
@@ -936,38 +950,53 @@ static void measure_again(const Graph *g, Context *c, const Query *q, i64 *near)
   c->visited += c->near;
 }
 
-/* In the place of a chain's distance. */
+/* In the place of a chain's distance: it is loose, and has been begun. */
 #define EACH_MEASURED (-INFINITE)
 
+/* Rounded as walks and sweeps round it, which measure four at once. */
+static float measure_alike(const Graph *g, const Query *q, u32 slot) {
+  u32 slots[4] = {slot, slot, slot, slot};
+  return wasm_f32x4_extract_lane(measure4_exactly(g, q, slots), 0);
+}
+
+static float measure_copy(const Graph *g, const Context *c, const Query *q, u32 slot) {
+  float d = measure_exactly(g, q, slot);
+  return c->near < c->effort || d < distance_of(AT(i64, c->near_at)[0]) ? measure_alike(g, q, slot) : d;
+}
+
+/* Whether the last of NEAR is of the original's own cluster: then its copies may be nearer, though it is not. */
+static int ends_beside(const Graph *g, Context *c, u32 original) {
+  Query q;
+  from_stored(g, &q, original, c->decode_at[1]);
+  return relative_square(g, &q, slot_of(AT(i64, c->near_at)[0])) <= NEAR_REACH;
+}
+
 /*
- * Follows each chain in REST as long as its copies better NEAR, and a loose one to its end; one that has ended is RETURNED.
- * 0: it was broken off, at `stop` distances or for lack of room.
+ * Follows each chain in REST as long as its copies better NEAR, which has been measured again, and a loose one to its end; one
+ * that has ended is RETURNED. 0: it was broken off, at `stop` distances or for lack of room.
  */
 static int take_copies(const Graph *g, Context *c, const Query *q, u32 stop) {
   i64 *near = AT(i64, c->near_at), *rest = AT(i64, c->rest_at);
-  u32 count = c->chains > 0 ? c->rest : 0, chosen = 0;
-  /* Loose ones are chosen first: the copies of another may fill NEAR with what is hardly nearer than their original. */
-  for (u32 i = 0; i < count; i++) {
+  for (u32 i = 0, count = c->chains > 0 ? c->rest : 0; i < count; i++) {
+    if (((u32)rest[i] & (CHAIN | RETURNED)) != CHAIN) continue;
+    u32 slot = slot_of(rest[i]), original = id_at(links(g, slot, 0), 0);
     float d = distance_of(rest[i]);
-    if (((u32)rest[i] & (CHAIN | RETURNED)) != CHAIN || d == EACH_MEASURED || !is_loose(g, slot_of(rest[i]))) continue;
-    if (c->near == c->effort && d > distance_of(near[0])) continue;
-    rest[i] = key(EACH_MEASURED, slot_of(rest[i])) | CHAIN;
-    chosen++;
-  }
-  /* By its code an original would lose to all its copies. */
-  if (chosen > 0) measure_again(g, c, q, near);
-  for (u32 i = 0; i < count; i++)
-    while (((u32)rest[i] & (CHAIN | RETURNED)) == CHAIN) {
-      u32 slot = slot_of(rest[i]), next = next_copy(g, slot);
-      float d = distance_of(rest[i]);
-      if (d != EACH_MEASURED && c->near == c->effort && d >= distance_of(near[0])) break;
+    if (d != EACH_MEASURED) {
+      d = measure_alike(g, q, original);
+      if (is_loose(g, slot) && (c->near < c->effort || d <= distance_of(near[0]) || ends_beside(g, c, original)))
+        d = EACH_MEASURED;
+    }
+    while (d == EACH_MEASURED || c->near < c->effort || d < distance_of(near[0])) {
       if (c->visited >= stop || is_too_far(c)) return 0;
       c->visited++;
       if (is_wanted(g, c, slot) && see(c, slot))
-        offer(c, near, rest, key(d == EACH_MEASURED ? measure_exactly(g, q, slot) : d, slot));
-      rest[i] = key(d, next) | CHAIN | (next == slot ? RETURNED : 0);
-      c->chains -= next == slot;
+        offer(c, near, rest, key(d == EACH_MEASURED ? measure_copy(g, c, q, slot) : d, slot));
+      u32 next = next_copy(g, slot), has_ended = next == slot;
+      rest[i] = key(d, slot = next) | CHAIN | (has_ended ? RETURNED : 0);
+      c->chains -= has_ended;
+      if (has_ended) break;
     }
+  }
   return 1;
 }
 
@@ -1121,13 +1150,13 @@ EXPORT(run) u32 run(const Graph *g, Context *c, u32 budget) {
         if (is_wanted(g, c, slots[i])) offer(c, near, rest, x);
       }
     }
-    if (!take_copies(g, c, &q, stop)) {
+    measure_again(g, c, &q, near);
+    if (!take_copies(g, c, &q, c->visited + budget)) {
       if (!is_too_far(c)) return MORE;
       c->near = 0;
     }
     if (c->near > 0) {
       c->state = WALKED;
-      measure_again(g, c, &q, near);
       sort(near, c->near);
       return ROUND;
     }

@@ -159,6 +159,8 @@ export class Graph {
       graph.#set('slots', filled.slots)
       graph.#set('entry', filled.entry)
       graph.#set('coded', filled.coded)
+      graph.#set('linksNear', filled.linksNear ?? 0)
+      graph.#set('hidesChain', filled.hidesChain ?? 0)
       graph.#absent = new Uint8Array(filled.slots).fill(1)
       if (layout.heads > 0)
         for (let slot = 0; slot < filled.slots; slot++) if (!graph.#isHead(slot)) graph.#absent[slot] = 0
@@ -220,6 +222,7 @@ export class Graph {
       dead: 0,
       linksNear: linksNear === true ? 1 : 0,
       farBack: 0,
+      hidesChain: 0,
       crowds: 0,
     }
     for (const [name, value] of Object.entries(header)) this.#set(name as keyof typeof GRAPH, value)
@@ -402,6 +405,8 @@ export class Graph {
       entry: this.#entryBelow(linked),
       upperUsed: this.#upperUsed,
       coded: this.#word('coded'),
+      linksNear: this.#word('linksNear'),
+      hidesChain: this.#word('hidesChain'),
       views: () => ({ words: this.#words, floats: this.#floats, bytes: this.#bytes }),
     })
   }
@@ -453,9 +458,9 @@ export class Graph {
     return at
   }
 
-  /** Most slots lie in long chains of near copies, which searches measure whole: these are the data, and want `linksNear`. */
-  get isMostlyChained(): boolean {
-    return this.#word('farBack') * 2 > this.slots
+  /** Searches may miss a chain of near copies; or most slots lie in long ones, which are measured whole. */
+  get needsNearLinked(): boolean {
+    return this.#word('hidesChain') === 1 || this.#word('farBack') * 2 > this.slots
   }
 
   /** How many slots are dead. */

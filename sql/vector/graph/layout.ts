@@ -67,8 +67,9 @@ export const GRAPH = {
   dead: 24,
   linksNear: 25,
   farBack: 26,
+  hidesChain: 27,
   /** How many; their slots follow. */
-  crowds: 27,
+  crowds: 28,
 } as const
 
 /** Words of a context; `at` (0) is a double, `last` (18) an i64. */

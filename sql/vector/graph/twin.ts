@@ -187,19 +187,29 @@ export function plainSearch(
   for (const crowd of words.subarray(HEADER_AT / 4 + GRAPH.crowds + 1).subarray(0, header('crowds')))
     if (crowd !== without && !starts.some(({ slot }) => slot === crowd)) starts.push(near(crowd))
   const mayBeFound = (slot: Slot): boolean => slot !== without && isWanted(slot)
-  const measuredAgain = (all: Near[]): Near[] => (isRough ? all.map(({ slot }) => exactly(slot)).sort(byDistance) : all)
   const walked = walk(starts, effort, 0, mayBeFound)
-  const bound = walked.length < effort ? Infinity : walked.at(-1)!.distance
-  const isLoose = (original: Slot): boolean =>
-    copiesOf(original).some((copy) => Buffer.compare(vector(copy), vector(original)) !== 0)
-  const loose = walkedFrom.filter((original) => isLoose(original) && near(original).distance <= bound)
-  const found = loose.length > 0 ? measuredAgain(walked) : walked
-  for (const original of walkedFrom)
-    for (const slot of copiesOf(original).filter(mayBeFound)) {
-      const copy = loose.includes(original) ? exactly(slot) : { ...near(original), slot }
-      if (!loose.includes(original) && found.length === effort && copy.distance >= found.at(-1)!.distance) break
-      found.push(copy)
+  const found = isRough ? walked.map(({ slot }) => exactly(slot)).sort(byDistance) : walked
+  for (const original of walkedFrom) {
+    const copies = copiesOf(original)
+    const { distance } = exactly(original)
+    const last = found[effort - 1]
+    const isEachMeasured =
+      copies.some((copy) => Buffer.compare(vector(copy), vector(original)) !== 0) &&
+      (last === undefined || distance <= last.distance || isWithinReach(spec, vector(original), vector(last.slot)))
+    for (const slot of copies.filter(mayBeFound)) {
+      if (!isEachMeasured && found.length === effort && distance >= found.at(-1)!.distance) break
+      found.push(exactly(slot))
       found.sort(byDistance).splice(effort)
     }
-  return measuredAgain(found)
+  }
+  return found
+}
+
+/** NEAR_REACH in graph.c. */
+const REACH = 8e-4
+
+function isWithinReach(spec: GraphSpec, original: Uint8Array, other: Uint8Array): boolean {
+  if (spec.metric === 'cosine') return 2 * plainDistance(spec, original, other) <= REACH
+  const square = -plainDistance({ ...spec, metric: 'inner-product' }, original, original)
+  return plainDistance({ ...spec, metric: 'l2' }, original, other) <= REACH * square
 }

@@ -111,7 +111,7 @@ export class LiveIndex implements VectorIndex {
   #rebuilding: Promise<void> | undefined
   /** So many dead slots are borne with: a rebuild has failed. */
   #deadBorne = 0
-  /** Its vectors have turned out to lie in a few narrow clusters. */
+  /** Its nearly equal vectors have turned out to be no copies. */
   #linksNear = false
   /** Since the last checkpoint was begun; whether it could not be written; whether recall was measured since. */
   #changes = 0
@@ -163,7 +163,9 @@ export class LiveIndex implements VectorIndex {
   }
 
   #empty(): Slots {
-    return new Slots(this.#options.graphs.create(this.#graphSpec(), { bytesMax: BYTES_MAX, linksNear: this.#linksNear }))
+    return new Slots(
+      this.#options.graphs.create(this.#graphSpec(), { bytesMax: BYTES_MAX, linksNear: this.#linksNear }),
+    )
   }
 
   // ---- what the store says
@@ -420,7 +422,7 @@ export class LiveIndex implements VectorIndex {
 
   #wantMaintenance(): void {
     const { graph, keys, dead } = this.#slots
-    const isNarrow = graph.isMostlyChained === true && !this.#linksNear && this.#rebuilding === undefined
+    const isNarrow = graph.needsNearLinked === true && !this.#linksNear && this.#rebuilding === undefined
     this.#linksNear ||= isNarrow
     if (isNarrow || (graph.slots >= REBUILD_SLOTS_MIN && dead > Math.max(keys.named * DEAD_SHARE, this.#deadBorne)))
       this.#rebuilt().catch((error: unknown) =>
