@@ -61,6 +61,8 @@ const ASSUMED: readonly CalibrationRow[] = [
  */
 export const MEASURED_AT_ONCE = 4
 const inTurn = pLimit(MEASURED_AT_ONCE)
+/** Until those that wait for their turn now have had it. */
+export const behindWaiting = (): Promise<void> => inTurn(() => {})
 
 export class Calibration {
   #table: readonly CalibrationRow[] = []
