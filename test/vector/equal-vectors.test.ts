@@ -143,6 +143,14 @@ test('of many clusters of near copies a search measures its own', async () => {
   expect(visited).toBeLessThan(600)
 })
 
+test('near copies of one vector stay a chain, even where they are most of all', async () => {
+  const { around, stored, queries } = sample(0, 0)
+  const few = stored.slice(0, 300)
+  const graph = await linked(SPEC, [...few, ...Array.from({ length: 5000 }, () => moved(queries[0]!, around(3e-3)))])
+  expect(graph.needsNearLinked).toBe(false)
+  expect(await recall(graph, few, 1)).toBe(1)
+})
+
 test('vectors along a line, in any order, are no copies of each other', async () => {
   const [from, along] = sample(0, 0).queries as [Uint8Array, Uint8Array]
   const all = Array.from({ length: 6000 }, (_, i) => moved(from, along, (crc32(`${i}`) / 2 ** 32) * 0.3))

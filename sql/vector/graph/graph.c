@@ -32,7 +32,8 @@ typedef struct {
   u32 vectors, vector_stride, codes, code_stride, code_groups; /* places in a block; code_groups of eight elements */
   u32 coded, tried, poor;       /* coded: walks measure codes, or upper halves; tried, poor: how well they did */
   u32 dead;                     /* slots; the owner counts them */
-  u32 links_near, far_back;     /* links_near: only equal vectors are chained; far_back: how many exceed LOOSE_LONG */
+  u32 links_near;               /* only equal vectors are chained */
+  u32 far_back, longest;        /* of loose chains: their copies behind LOOSE_LONG, but for those of the longest; its length */
   u32 hides_chain;              /* nodes lie between the copies of a loose one */
   u32 crowds, crowd[CROWDS_MAX];
 } Graph;
@@ -672,7 +673,12 @@ EXPORT(chain) void chain(Graph *g, u32 original, u32 slot) {
   set_id(&r->links, last, slot);
   __atomic_store_n(&r->role, ORIGINAL, __ATOMIC_SEQ_CST);
   RELEASE(r->lock);
-  if (length > LOOSE_LONG && is_loose(g, slot)) __atomic_add_fetch(&g->far_back, 1, __ATOMIC_SEQ_CST);
+  if (length > LOOSE_LONG && is_loose(g, slot)) {
+    TAKE(g->lock);
+    if (length > g->longest) g->longest = length;
+    else __atomic_add_fetch(&g->far_back, 1, __ATOMIC_SEQ_CST);
+    RELEASE(g->lock);
+  }
   if (length != CROWD_COPIES) return;
   TAKE(g->lock);
   if (g->crowds < CROWDS_MAX) {

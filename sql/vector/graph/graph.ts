@@ -458,9 +458,9 @@ export class Graph {
     return at
   }
 
-  /** Searches may miss a chain of near copies; or most slots lie in long ones, which are measured whole. */
+  /** Searches may miss a chain of near copies; or there are several long ones, which are measured whole. One is a placeholder's. */
   get needsNearLinked(): boolean {
-    return this.#word('hidesChain') === 1 || this.#word('farBack') * 2 > this.slots
+    return this.#word('hidesChain') === 1 || this.#word('farBack') * 4 > this.slots
   }
 
   /** How many slots are dead. */

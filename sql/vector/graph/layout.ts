@@ -67,9 +67,9 @@ export const GRAPH = {
   dead: 24,
   linksNear: 25,
   farBack: 26,
-  hidesChain: 27,
+  hidesChain: 28,
   /** How many; their slots follow. */
-  crowds: 28,
+  crowds: 29,
 } as const
 
 /** Words of a context; `at` (0) is a double, `last` (18) an i64. */
