@@ -46,6 +46,12 @@ const ofRole = ({ session }: Ddl, role: Oid): number[] =>
     .filter(([, row]) => row.owner === role || (row.acl ?? []).some((item) => item.startsWith(`${role}=`)))
     .map(([object]) => object)
 
+/** Whoever had it locked may have unlinked it. */
+async function lockedIfThere(ddl: Ddl, object: number): Promise<LargeObject | undefined> {
+  await lockLargeObject(ddl, object)
+  return readObject(ddl.session.transaction.ensure(), ddl.session.databaseOid, object, true)
+}
+
 /** DROP OWNED: those of the role go, and what it was granted on others. */
 export async function dropLargeObjects(
   ddl: Ddl,
@@ -54,16 +60,16 @@ export async function dropLargeObjects(
 ): Promise<void> {
   const { session } = ddl
   for (const object of ofRole(ddl, role)) {
-    await lockLargeObject(ddl, object)
-    const row = requireLargeObject(ddl, object, true)
+    const row = await lockedIfThere(ddl, object)
+    if (row === undefined) continue
     if (row.owner === role) removeObject(session.transaction.ensure(), session.databaseOid, object)
     else changeLargeObject(ddl, object, revoked(row, row.owner, `large object ${object}`))
   }
 }
 export async function reassignLargeObjects(ddl: Ddl, role: Oid, owner: Oid): Promise<void> {
   for (const object of ofRole(ddl, role)) {
-    await lockLargeObject(ddl, object)
-    const row = requireLargeObject(ddl, object, true)
+    const row = await lockedIfThere(ddl, object)
+    if (row === undefined) continue
     if (row.owner === role) changeLargeObject(ddl, object, owned(row, owner))
   }
 }

@@ -59,6 +59,13 @@ test('REASSIGN OWNED gives no large object to a role that is gone', async () => 
   expect((await race('drop role r', reassign, 'commit', before)).answer).toContain('42704')
 })
 
+test.each([
+  ['drop owned by r', 'DROP OWNED'],
+  ['reassign owned by r to current_user', 'REASSIGN OWNED'],
+])('%s passes a large object by that was unlinked meanwhile', async (statement, tag) => {
+  expect((await race('select lo_unlink(5)', statement, 'commit', 'alter large object 5 owner to r')).answer).toBe(tag)
+})
+
 test('default privileges give nothing to a role that is gone', async () => {
   const before = 'alter default privileges grant select on tables to r'
   const [create, drop] = ['create table n ()', 'drop owned by r; drop role r']
