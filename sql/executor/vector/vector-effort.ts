@@ -9,6 +9,7 @@ import type { Plan } from '../../plan/plan.ts'
 import { WALKED } from '../../vector/live/calibration.ts'
 import type { VectorSettings } from '../../vector/settings.ts'
 import type { Aim, VectorIndex, VectorIndexes, VectorIndexSpec } from '../../vector/vector-index.ts'
+import { furtherWithFilter } from './vector-filtered.ts'
 
 type VectorScan = Extract<Plan, { kind: 'vector-scan' }>
 
@@ -36,6 +37,7 @@ export function chooseEffort(
   rows: number,
   share: number,
   allowed: boolean,
+  further = 1,
 ): Effort {
   const { spec } = index
   const { entries } = index.status
@@ -58,7 +60,8 @@ export function chooseEffort(
     return chosen(effort, 'ivfflat.probes', true, 1)
   }
   const recall = share < 1 ? 1 - (1 - minRecall) * FILTERED : minRecall
-  const effort = index.effortFor(recall, depth, allowed ? share : 1)
+  const learned = share < 1 && !allowed ? furtherWithFilter(index) : 1
+  const effort = index.effortFor(recall, depth, allowed ? share : 1) * learned * further
   return { aim: { recall, depth }, ...chosen(effort, `recall ${minRecall}`, false, WALKED) }
 }
 

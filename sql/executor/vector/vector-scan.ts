@@ -44,6 +44,7 @@ import { compilePages } from '../scan/scan.ts'
 import { inBatches } from '../simple.ts'
 import { chooseEffort, type Effort, isEffortSet, isGatherBetter } from './vector-effort.ts'
 import { compileExact } from './vector-exact.ts'
+import { mayBeTried, tried } from './vector-filtered.ts'
 import { Gathered, nearestRows, without } from './vector-gather.ts'
 import { Nearest } from './vector-nearest.ts'
 import { sample } from './vector-sample.ts'
@@ -99,6 +100,7 @@ export function compileVectorScan(plan: VectorScan, env: CompileEnv): Operator {
     otherwise: keysOf(plan.otherwise),
     leftOut: leftOutPrefix(env.catalog.databaseOid, index),
     exact: compileExact(plan, spec, value, within, keys, env),
+    isTried: keys === undefined && plan.share < 1 && mayBeTried(plan.filter, env.catalog),
   }
   return {
     run(x) {
@@ -152,6 +154,8 @@ function* nearest(site: Site, x: Execution): Steps {
     const part = isRereading ? Math.min(1, scanShare(spec.dimensions) * SORTED_SCAN) : 1
     return !all && effort >= index.status.entries * part
   }
+  const isWalked = ({ further }: Run): boolean =>
+    isServed() && (further !== 1 || !(sure() || chooseEffort(index, x.vectorSettings, wanted, plan.share, false).all))
   // The rows that the index leaves out are few, or none.
   if (plan.others && (plan.nulls === 'first' || plan.nans === 'first')) {
     yield* site.exact(run, { rows: yield* leftOut(site, x, tenant), firstOnly: true })
@@ -161,7 +165,13 @@ function* nearest(site: Site, x: Execution): Steps {
     if (x.crowded()) yield SLICE_OVER
   }
   // An index knows one row for a key, not the snapshot's row beneath one of the transaction's own.
-  while (fits && !x.txn.hasBeneath && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn) && !sure()) {
+  const isServed = (): boolean =>
+    fits && !x.txn.hasBeneath && (mayWait(x) || index.isSpread !== true) && index.isReadyFor(x.txn)
+  if (site.isTried && !isEffortSet(spec, x.vectorSettings) && isServed())
+    yield* tried(index, run, plan.wanted.length, (trial) =>
+      isWalked(trial) ? searched(site, trial, index, tenant) : [],
+    )
+  while (isServed() && !sure()) {
     const rest = yield* searched(site, run, index, tenant)
     if (rest === 'none') return
     if (rest === 'exactly') break
@@ -493,7 +503,7 @@ function* proposals(
   const { plan, spec } = site
   const settings = x.vectorSettings
   if (keys === undefined) {
-    const { effort, aim, isSet, all } = chooseEffort(index, settings, depth, plan.share, false)
+    const { effort, aim, isSet, all } = chooseEffort(index, settings, depth, plan.share, false, run.further)
     if (all) note(run, 'Search Method', 'every entry measured')
     note(run, 'Effort', effort)
     const search = searchOf(index, run, { effort, aim, all, tenant, allow: undefined })

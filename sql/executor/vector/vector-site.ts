@@ -34,6 +34,8 @@ export interface Site {
   /** What the keys of rows begin with whose vectors the index leaves out. */
   readonly leftOut: Key
   readonly exact: Exact
+  /** Its searches show whether filters cost recall (vector-filtered.ts). */
+  readonly isTried: boolean
 }
 
 /** What stays the same through one run. */
@@ -47,6 +49,8 @@ export interface Run {
   /** Keys of the rows that went up. */
   readonly given: Set<Key>
   readonly instrument: Instrument | undefined
+  /** Of a trial: it takes so many times the effort. */
+  readonly further?: number
   /** Rows that were asked for by their keys. */
   read: number
 }
