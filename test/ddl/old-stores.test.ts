@@ -331,3 +331,20 @@ test("entries that were written through a copied index lead to their own databas
   server = await openFolder(folder)
   expect(await ask(server, 'held', mails("mail in ('c@x', 'cc@x', 'e@x')"))).toContain('mails\nc@x e@x\n')
 })
+
+// p1, a partition of p, syncs by id, but has the key (id, tenant) and the rows (1, 1) and (1, 2). t (v) has lost its key to a cascade.
+test('tables whose keys were changed while they synced', async () => {
+  const text = await answers(
+    'changed-sync-keys',
+    `
+alter table p add note text;
+alter table t add note text;
+delete from p where tenant = 2;
+alter table p drop constraint p_pkey, add primary key (id);
+alter table t reset (alopex.sync);
+alter table t rename to t2;
+alter table t2 add id uuid primary key, set (alopex.sync = on);
+`,
+  )
+  expect(text).not.toContain('ERROR')
+})

@@ -51,6 +51,7 @@ import { findStatistics, withoutStatistics } from '../statistics.ts'
 import { requireNotInUse, requireNotWritten } from '../tables/in-use.ts'
 import { withoutPolicy } from '../tables/policies.ts'
 import { removeSequenceState, removeStorage, reorderTable } from '../tables/storage.ts'
+import { requireSyncKeptSince } from '../tables/sync.ts'
 import { noteDropping, noteUnseen } from '../tables/sync-columns.ts'
 import { beforeRespelling, noteRespelled } from '../tables/sync-types.ts'
 import { withoutTrigger } from '../tables/triggers.ts'
@@ -403,7 +404,9 @@ export function registerDrop(): void {
         )
           targets.push(found)
       }
+      const mark = ddl.editor.mark()
       await drop(ddl, targets, cascade)
+      requireSyncKeptSince(ddl, mark)
       return tag
     },
   )

@@ -19,6 +19,7 @@ import { drop } from '../drop/drop.ts'
 import { dropLargeObjects, reassignLargeObjects } from '../large-objects.ts'
 import { giveTo } from '../owner.ts'
 import { changeStatistics } from '../statistics.ts'
+import { requireSyncKeptSince } from '../tables/sync.ts'
 import { changeType } from '../types/types.ts'
 import { forgetDefaults } from './default-acl.ts'
 import { putSystemGrants } from './grant-targets.ts'
@@ -42,7 +43,9 @@ export function registerOwned(): void {
       await dropLargeObjects(ddl, role, revoking(ddl, role))
       targets.push(...(await leavePolicies(ddl, role)), ...ownedBy(ddl, role))
     }
+    const mark = ddl.editor.mark()
     if (targets.length > 0) await drop(ddl, targets, node.behavior === 'DROP_CASCADE')
+    requireSyncKeptSince(ddl, mark)
     return 'DROP OWNED'
   })
   defineDdl('ReassignOwnedStmt', 'REASSIGN OWNED', async (ddl, node) => {

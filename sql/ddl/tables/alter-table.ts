@@ -56,7 +56,7 @@ import { replaceConstraint } from './inherit.ts'
 import { changeOptions, optionKind } from './options.ts'
 import { withRowSecurity } from './policies.ts'
 import { alterTypes } from './retype-column.ts'
-import { alterSync, isSyncOption, requireSyncKept } from './sync.ts'
+import { alterSync, isSyncOption, requireSyncKeptSince } from './sync.ts'
 import { noteConverted, noteUnseen, warnOfRestingCounters } from './sync-columns.ts'
 import { followSwitch } from './sync-switches.ts'
 import { switchCopies, withSwitched } from './triggers.ts'
@@ -145,6 +145,7 @@ export function registerAlterTable(): void {
       const cascades = ofColumns.every(({ behavior }) => behavior === 'DROP_CASCADE')
       const typed = ofColumns.length === 0 ? [] : await typedTablesOf(ddl, row, cascades)
       for (const table of typed) requireAlterable(ddl, table)
+      const mark = ddl.editor.mark()
       const waiting: ColumnConstraint[] = []
       for (const { command, at } of ordered) {
         await addWaiting(ddl, row.oid, waiting, at)
@@ -157,7 +158,7 @@ export function registerAlterTable(): void {
           setColumnOptions(ddl, row.oid, command.def!)
       }
       await addWaiting(ddl, row.oid, waiting, Number.POSITIVE_INFINITY)
-      for (const each of [row, ...typed]) requireSyncKept(ddl, each)
+      requireSyncKeptSince(ddl, mark)
       await alterSync(ddl, row.oid, commands)
       return alterTag(node.objtype)
     },

@@ -6,6 +6,7 @@
  * They are kept as the arguments of the table's triggers, not among its storage parameters: a dump makes triggers after it has loaded
  * the rows, so a restore does not take them for new writes.
  */
+import { isDeepStrictEqual } from 'node:util'
 import type { AlterTableCmd, Node } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
@@ -22,6 +23,7 @@ import {
   syncTriggers,
   TEXT_FORMS,
 } from '../../catalog/descriptors/sync-schema.ts'
+import { typesAndDomainsIn } from '../../catalog/types/parts.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { some } from '../../plan/walk.ts'
 import { asOwner } from '../../routines/rights.ts'
@@ -110,29 +112,55 @@ async function warnOfOtherKeys(ddl: Ddl, table: RelationRow): Promise<void> {
   await run(ddl, `DO ${quoteLiteral(block)}`)
 }
 
+/** For every table that was changed since the mark: a statement also reaches partitions, children, and whatever a cascade finds. */
+export function requireSyncKeptSince(ddl: Ddl, mark: number): void {
+  const seen = new Set<Oid>()
+  for (const { kind, oid, old } of ddl.editor.changes.slice(mark)) {
+    if (kind !== 'relation' || seen.has(oid)) continue
+    seen.add(oid)
+    if (old !== undefined) requireSyncKept(ddl, old as RelationRow)
+  }
+}
+
 /** Peers know rows by their keys and columns by their names. `before`: the table as it was before the statement. */
 export function requireSyncKept(ddl: Ddl, before: RelationRow): void {
+  const after = ddl.editor.relation(before.oid)
+  if (after === undefined || argumentsOf(after) === undefined) return
   const declaration = declarationOf(before)
   if (declaration === undefined) return
-  const after = current(ddl, before.oid)
-  const shape = (table: RelationRow): string =>
-    JSON.stringify(
-      keyOf(table).map((column) => {
-        const { name } = baseType(ddl, column)
-        const kind = INTEGERS.includes(name) ? 'integer' : ['text', 'varchar'].includes(name) ? 'text' : undefined
-        return [column.name, kind ?? [column.type, column.typmod]]
-      }),
-    )
   const refuse = (what: string) =>
     sqlError('0A000', `cannot ${what} of "${before.name}" while it syncs`, { hint: 'RESET (alopex.sync) first.' })
-  // A restore may make the trigger before the key.
-  if (keyOf(before).length > 0 && shape(before) !== shape(after)) throw refuse('change the primary key')
+  if (!isKeyKept(ddl, before, after)) throw refuse('change the primary key')
   const named = [...declaration.counters, ...declaration.sets, ...declaration.except]
   for (const { name, number, dropped } of before.columns) {
     const now = after.columns.find((column) => column.number === number)!
     if (!dropped && !now.dropped && now.name !== name && named.includes(name)) throw refuse(`rename column "${name}"`)
   }
 }
+
+/** The key that the triggers name. A table that lacks it may get it: a restore may make the triggers first. */
+function isKeyKept(ddl: Ddl, before: RelationRow, after: RelationRow): boolean {
+  const synced = argumentsOf(before)!.slice(2)
+  const shape = (column: ColumnRow): unknown => {
+    const { name } = baseType(ddl, column)
+    const kind = INTEGERS.includes(name) ? 'integer' : ['text', 'varchar'].includes(name) ? 'text' : undefined
+    return [column.name, kind ?? [column.type, column.typmod], hasTemporaryType(ddl, column)]
+  }
+  // By number: a column that takes the name of a dropped one has other values.
+  const isColumnKept = (column: ColumnRow): boolean => {
+    const now = after.columns[column.number - 1]!
+    return !now.dropped && isDeepStrictEqual(shape(column), shape(now))
+  }
+  const [had, has] = [before, after].map((table) => keyOf(table).map(({ name }) => name))
+  return (
+    (isDeepStrictEqual(has, synced) || isDeepStrictEqual(has, had)) &&
+    before.columns.filter(({ name, dropped }) => !dropped && synced.includes(name)).every(isColumnKept)
+  )
+}
+
+/** Such a column is dropped at the end of the session, which cannot be refused. */
+const hasTemporaryType = ({ editor }: Ddl, { type }: ColumnRow): boolean =>
+  typesAndDomainsIn(editor, type).some(({ namespace }) => editor.namespace(namespace)!.name.startsWith('pg_temp_'))
 
 export const argumentsOf = (table: RelationRow): readonly string[] | undefined =>
   table.triggers?.find(({ name, args }) => name === SYNC_TRIGGER && args.length > 2)?.args
@@ -199,6 +227,7 @@ function checkTable(ddl: Ddl, table: RelationRow, key: readonly ColumnRow[]): vo
   for (const column of key) {
     const { category, name } = baseType(ddl, column)
     if (column.generated !== undefined) throw refuse('keys with generated columns')
+    if (hasTemporaryType(ddl, column)) throw refuse('keys of temporary types')
     if (!KEY_CATEGORIES.includes(category) && !OTHER_KEY_TYPES.includes(name))
       throw refuse(`keys of type ${ddl.session.context.names.typeName(column.type)}`)
   }
