@@ -348,3 +348,9 @@ alter table t2 add id uuid primary key, set (alopex.sync = on);
   )
   expect(text).not.toContain('ERROR')
 })
+
+// p (id, prev p1) has the partition p1, and a (id, x b[]) the child b. Both hold values in those columns.
+test("columns that hold their own table's row type can be dropped", async () => {
+  const text = await answers('own-row-types', 'alter table p drop prev;\nalter table a drop x;\ntable p;\ntable b;\n')
+  expect(text).toContain('>> table p\nid\n1\n2\n>> table b\nid\n1\n')
+})

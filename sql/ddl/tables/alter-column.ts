@@ -28,7 +28,7 @@ import {
   refuseKeyColumn,
   requireAlterable,
 } from './alter-family.ts'
-import { type ColumnDraft, draftColumn, finishColumn } from './columns.ts'
+import { type ColumnDraft, checkColumnType, draftColumn, finishColumn } from './columns.ts'
 import { inChild } from './inherit.ts'
 import { rewriteTable } from './storage.ts'
 import { noteNewColumn } from './sync-columns.ts'
@@ -82,6 +82,7 @@ async function addBelow(ddl: Ddl, { table: { oid: parentOid }, column }: Added):
       update(ddl, mergeColumn(ddl, table, own, column))
       continue
     }
+    checkColumnType(ddl, column.name, column.type, [table.rowType])
     const { missing: _, default: value, identity: __, acl: ___, ...rest } = column
     const number = table.columns.length + 1
     const columns = columnsIn(parent, { ...table, columns: [...table.columns, { ...rest, number }] })
