@@ -2,19 +2,23 @@
 import { SqlError } from '../../sql/types/error.ts'
 import { type Link, textsOf } from '../doors/link.ts'
 import { forFeature } from '../doors/pool.ts'
-import { type Call, inSession, type Route, trueOrFalse, wholeNumber } from './route.ts'
+import { type Call, inSession, type Route, rereading, trueOrFalse, wholeNumber } from './route.ts'
 import { Allowance, ROWS_MAX } from './rows.ts'
 import { notFound, tableName } from './tables.ts'
 
 const USUAL_EDGES = 'alopex.edges'
-const WALK = 'select * from pg_catalog.alopex_graph_walk($1, $2, $3, $4, $5, $6, $7, $8)'
+/** The table's name is looked up when the statement runs: one that is found at Bind may be gone by then. */
+const WALK =
+  'select * from pg_catalog.alopex_graph_walk($1::pg_catalog.text::pg_catalog.regclass, $2, $3, $4, $5, $6, $7, $8)'
 /** For nodes of earlier releases, each of which has all ranges. */
 const WHOLE_WALK = `select case when edge is null then 'start' else 'edge' end, *, $8::boolean
   from pg_catalog.alopex_graph_traverse($1, $2, $3, $4, $5, $6, $7)`
 
 /** Nobody has named the usual table, so it must be one that the role can trust. */
 const overEdges = (work: (link: Link, call: Call) => Promise<string>) => (call: Call) =>
-  inSession(work)(call.query.edges === undefined ? { ...call, caller: forFeature(call.caller, 'edges') } : call)
+  inSession(rereading(work))(
+    call.query.edges === undefined ? { ...call, caller: forFeature(call.caller, 'edges') } : call,
+  )
 
 export const GRAPH_ROUTES: readonly Route[] = [
   {

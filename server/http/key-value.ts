@@ -5,7 +5,17 @@ import { wellFormed } from '../doors/statements.ts'
 import { isJson, jsonOf, textOf } from './body.ts'
 import { nodesOf } from './cluster.ts'
 import { printJson } from './json.ts'
-import { type Call, inFeature, inOwnSession, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import {
+  type Call,
+  inFeature,
+  inOwnSession,
+  objectOf,
+  orEmpty,
+  type Route,
+  rereading,
+  wholeNumber,
+  writing,
+} from './route.ts'
 import { Allowance, JsonRows } from './rows.ts'
 import { TRACE, traced } from './trace.ts'
 
@@ -33,6 +43,14 @@ function checked(key: string): string {
   if (key !== '' && Buffer.byteLength(key) <= KEY_BYTES_MAX) return wellFormed(key)
   throw sqlError('22023', `key must have 1 to ${KEY_BYTES_MAX} bytes`)
 }
+
+const lookUp = rereading((link: Link, key: string) => link.rows(GET, [key]))
+
+const scan = rereading(async (link: Link, parameters: readonly string[]) => {
+  const rows = new JsonRows()
+  await link.run('select * from alopex.kv_scan($1, $2, $3)', parameters, rows)
+  return rows.list
+})
 
 const found = (row: TextRow | undefined): string =>
   row === undefined ? NOT_FOUND : `{"found":true,"value":${row[0]},"ts":${row[1]}}`
@@ -121,6 +139,10 @@ async function batch(link: Link, operations: readonly Operation[]): Promise<stri
   return `{"results":[${results.join(',')}]}`
 }
 
+const readBatch = rereading((link: Link, operations: readonly Operation[]) =>
+  link.transaction(() => batch(link, operations), 'isolation level repeatable read read only'),
+)
+
 interface KeyRoute {
   readonly key: string
   readonly shard: string | null
@@ -161,7 +183,7 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     required: ['key'],
     repeats: 'key',
     answer: traced(placeOf, async (link, { query, reply }) => {
-      const [row] = await orEmpty(link.rows(GET, [checked(query.key!)]), [])
+      const [row] = await orEmpty(lookUp(link, checked(query.key!)), [])
       if (row === undefined) reply.code(404)
       else reply.header('etag', `"${row[1]}"`)
       return found(row)
@@ -201,10 +223,8 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
     query: { prefix: 'what they begin with', after: 'the last key of the page before', limit: 'keys at most (100)' },
     answer: inFeature('kv', async (link, { query }) => {
       const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 100
-      const rows = new JsonRows()
       const parameters = [query.prefix ?? '', query.after ?? '', String(limit)]
-      await orEmpty(link.run('select * from alopex.kv_scan($1, $2, $3)', parameters, rows), undefined)
-      return `{"items":${rows.list}}`
+      return `{"items":${await orEmpty(scan(link, parameters), '[]')}}`
     }),
   },
   {
@@ -243,9 +263,8 @@ export const KEY_VALUE_ROUTES: readonly Route[] = [
       const { operations } = call.body as { readonly operations: readonly Operation[] }
       const written = operations.flatMap(({ op, key }) => (op === 'get' ? [] : key))
       if (written.length > 0) return withQuorum(link, call, written, () => batch(link, operations))
-      const reading = link.transaction(() => batch(link, operations), 'isolation level repeatable read read only')
       return (
-        (await orEmpty(reading, undefined)) ??
+        (await orEmpty(readBatch(link, operations), undefined)) ??
         `{"results":[${operations.map((each) => foundFor(each, undefined)).join(',')}]}`
       )
     }),

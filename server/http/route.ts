@@ -150,6 +150,22 @@ export async function writing<T>(
   }
 }
 
+/** A table that is replaced behind each of them is answered with 40001. */
+const READINGS_MAX = 5
+
+/** For work that only reads: it begins anew where its table was replaced after its snapshot (sql/session/replaced-tables.ts). */
+export const rereading =
+  <A extends unknown[], T>(work: (...given: A) => Promise<T>) =>
+  async (...given: A): Promise<T> => {
+    for (let readings = 1; ; readings++) {
+      try {
+        return await work(...given)
+      } catch (error) {
+        if (!(error instanceof SqlError) || error.code !== '40001' || readings === READINGS_MAX) throw error
+      }
+    }
+  }
+
 /** Reading makes nothing: what was never written to is empty. */
 export const orEmpty = <T>(reading: Promise<T>, empty: T): Promise<T> =>
   reading.catch((error: unknown) => {

@@ -5,7 +5,7 @@ import { wellFormed } from '../doors/statements.ts'
 import { payloadOf } from '../sagas/payload.ts'
 import { HttpError } from './errors.ts'
 import { printJson } from './json.ts'
-import { type Call, inFeature, objectOf, orEmpty, type Route, wholeNumber, writing } from './route.ts'
+import { type Call, inFeature, objectOf, orEmpty, type Route, rereading, wholeNumber, writing } from './route.ts'
 import { JsonRows } from './rows.ts'
 
 const TEXT = { type: 'string' }
@@ -25,7 +25,7 @@ interface LedgerRecord {
 }
 
 async function sagaOf(link: Link, id: string): Promise<string> {
-  const saga = await orEmpty(link.value('select alopex.saga($1)', [id]), null)
+  const saga = await orEmpty(rereading(() => link.value('select alopex.saga($1)', [id]))(), null)
   if (saga === null) throw new HttpError(404, '42704', `there is no saga "${id}"`)
   return saga
 }
@@ -77,7 +77,8 @@ export const SAGA_ROUTES: readonly Route[] = [
       const offset = wholeNumber(query.offset, 'offset', 0, Number.MAX_SAFE_INTEGER) ?? 0
       const sql =
         'select alopex.saga(id) from (select id from alopex.sagas order by created_at_ms desc, number desc limit $1 offset $2) recent'
-      return `{"sagas":[${(await orEmpty(link.rows(sql, [String(limit), String(offset)]), [])).join(',')}]}`
+      const read = rereading(() => link.rows(sql, [String(limit), String(offset)]))
+      return `{"sagas":[${(await orEmpty(read(), [])).join(',')}]}`
     }),
   },
   {
@@ -127,9 +128,12 @@ export const SAGA_ROUTES: readonly Route[] = [
       const limit = wholeNumber(query.limit, 'limit', 1, 10_000) ?? 100
       const hashes = query.record_hash === undefined ? [] : [query.record_hash]
       const sql = `${RECORDS} where seq > $1 ${hashes.length === 0 ? '' : 'and record_hash = $3'} order by seq limit $2`
-      const rows = new JsonRows()
-      await orEmpty(link.run(sql, [String(after), String(limit), ...hashes], rows), undefined)
-      return `{"records":${rows.list}}`
+      const read = rereading(async () => {
+        const rows = new JsonRows()
+        await link.run(sql, [String(after), String(limit), ...hashes], rows)
+        return rows.list
+      })
+      return `{"records":${await orEmpty(read(), '[]')}}`
     }),
   },
 ]

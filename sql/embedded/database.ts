@@ -53,6 +53,7 @@ import {
   type Steering,
 } from '../session/nodes/cluster.ts'
 import { PreparedTransactions } from '../session/prepared-transactions.ts'
+import { ReplacedTables } from '../session/replaced-tables.ts'
 import { watchArrivals } from '../session/scheduler.ts'
 import { makeScramVerifier } from '../session/scram-verifier.ts'
 import { settleSequences } from '../session/sequences.ts'
@@ -243,6 +244,7 @@ class Node implements EmbeddedDatabase, Server {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young = new YoungIndexes()
+  readonly replaced = new ReplacedTables()
   readonly threads: Threads | undefined
   readonly lender: Lending | undefined
   reloadedAt: number | undefined

@@ -386,6 +386,7 @@ function* statementSteps(session: Backend, row: FunctionRow, prepared: PreparedQ
   refuseUnpopulated(prepared)
   const txn = session.transaction.ensure()
   if (row.volatility === 'v' || !txn.hasBegun) txn.beginStatement()
+  session.transaction.refuseReplaced(prepared.relationsUsed)
   if (planned.writes.length > 0) session.runner.beforeWrite(session.transaction.statementMark())
   const x = session.runner.newExecution(txn, planned.outerSlots, args)
   const steps = runPlan(operator, x, session.tablesInUse.begin(planned))

@@ -6,6 +6,7 @@
 import type { ReadView, Txn } from '../../storage/kv/kv.ts'
 import type { FunctionRow } from '../catalog/catalog.ts'
 import { LANGUAGE } from '../catalog/languages.ts'
+import { GRAPH_WALK } from '../catalog/own-routines/graph.ts'
 import { type Pause, SLICE_OVER } from '../executor/operator.ts'
 import type { Backend } from '../session/backend.ts'
 import { paceOf } from './plpgsql/machine.ts'
@@ -50,8 +51,9 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
     const outer = this.#row.volatility === 'v' ? txn.switchView(this.#own, true) : undefined
     this.#own = undefined
     let step: IteratorResult<Y, T>
-    const { readsAsCaller, worksBegun } = transaction
+    const { readsAsCaller, isWalking, worksBegun } = transaction
     transaction.readsAsCaller = outer === undefined
+    transaction.isWalking ||= this.#row.oid === GRAPH_WALK.oid
     txn.beginInner()
     transaction.stretches++
     try {
@@ -64,6 +66,7 @@ class Stretches<Y, T> extends Stepper<Y | Pause, T> {
       transaction.stretches--
       txn.endInner()
       transaction.readsAsCaller = readsAsCaller
+      transaction.isWalking = isWalking
       if (outer !== undefined) {
         if (txn.written > this.#before || transaction.worksBegun > worksBegun) outer.hiddenFrom ??= this.#before
         txn.returnTo(outer)

@@ -203,6 +203,7 @@ export abstract class Backend implements ContextHost {
       kv: server.kv,
       catalogs: server.catalogs,
       young: server.young,
+      replaced: server.replaced,
       databaseOid: this.databaseOid,
       settings,
       isReadOnly: server.isSnapshot || server.cluster?.isReplica === true,

@@ -411,9 +411,10 @@ export class Runner implements Runs {
     return txn
   }
 
-  #withSnapshot({ statement }: Portal): Txn {
+  #withSnapshot({ statement, prepared }: Portal): Txn {
     const txn = this.#session.transaction.ensure()
     if (statement.readsAsCaller !== true || !txn.hasBegun) txn.beginStatement()
+    this.#session.transaction.refuseReplaced(prepared!.relationsUsed)
     return txn
   }
 

@@ -15,6 +15,7 @@ import type { VectorIndexes } from '../vector/vector-index.ts'
 import type { Backups } from './backups.ts'
 import type { Cluster, Steering } from './nodes/cluster.ts'
 import type { PreparedTransactions } from './prepared-transactions.ts'
+import type { ReplacedTables } from './replaced-tables.ts'
 import type { Lendable } from './session.ts'
 import type { Configuration } from './settings/configuration.ts'
 import type { StatementStatistics } from './statistics/statement-statistics.ts'
@@ -38,6 +39,7 @@ export interface SharedBy<Session> {
   readonly catalogs: CatalogStore
   readonly vectors: VectorIndexes
   readonly young: YoungIndexes
+  readonly replaced: ReplacedTables
   /** undefined: there is only this one. */
   readonly threads: Threads | undefined
   readonly lender: Lender<Session> | undefined

@@ -14,6 +14,7 @@ import type { CatalogStore } from '../catalog/store/store.ts'
 import type { CatalogView } from '../catalog/store/view.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { LastingEffects } from './lasting.ts'
+import type { ReplacedTables } from './replaced-tables.ts'
 import type { SessionSettings } from './settings/settings.ts'
 import { losingRows, toSqlError } from './sqlstate-of.ts'
 import { CatalogAtSnapshot, movedSince, type YoungIndexes } from './young-indexes.ts'
@@ -47,6 +48,7 @@ export interface TransactionHost {
   readonly kv: Kv
   readonly catalogs: CatalogStore
   readonly young: YoungIndexes
+  readonly replaced: ReplacedTables
   readonly databaseOid: Oid
   readonly settings: SessionSettings
   /** Nothing can be written here. */
@@ -84,6 +86,8 @@ export class Transaction {
   firstCatalog: CatalogView | undefined
   /** A function runs that is not volatile: it plans now, and reads as of its caller's start. */
   readsAsCaller = false
+  /** A graph walk runs, or a function that it has called. */
+  isWalking = false
   /** Calls of functions that are running inside one another now, and how often one has begun asynchronous work. */
   stretches = 0
   worksBegun = 0
@@ -189,6 +193,12 @@ export class Transaction {
     if (this.#overtaken !== undefined) this.#refuseOvertaken(catalog.relation(table))
     const row = this.txn !== undefined && young.hasMoved(kv) ? catalog.relation(table) : undefined
     if (row !== undefined) young.refuseMoved(row, this.txn!.snapshot, this.isolation === 'read-committed')
+  }
+  /** Before a query reads the relations that it names, once it has its snapshot: see replaced-tables.ts. */
+  refuseReplaced(named: Iterable<Oid>): void {
+    const { replaced } = this.#host
+    const { snapshot } = this.txn!
+    if (replaced.hasAnySince(snapshot)) replaced.refuse(this.catalog, named, snapshot, this.isWalking)
   }
   /** For COPY, by which pg_dump reads: a table that an ALTER has emptied for this snapshot would be an empty one in a backup. */
   refuseRewritten(table: RelationRow): void {
@@ -427,7 +437,7 @@ export class Transaction {
     if (this.#levels.length > 0) this.#levels = []
     this.block = 'idle'
     if (committed) {
-      if (editor !== undefined) this.#host.catalogs.publish(editor)
+      if (editor !== undefined) this.#publish(editor)
       this.#host.settings.commit()
     } else this.#host.settings.rollback()
     for (const each of this.marked) {
@@ -435,6 +445,14 @@ export class Transaction {
       each.undoTo(0)
     }
     this.#host.ended(committed, hasWritten)
+  }
+
+  #publish(editor: Editor): void {
+    if (!editor.changed) return
+    const { catalogs, databaseOid, replaced, kv } = this.#host
+    const before = catalogs.catalog(databaseOid)
+    catalogs.publish(editor)
+    replaced.note(editor.changes, before, editor, kv)
   }
 
   /**

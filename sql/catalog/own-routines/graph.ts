@@ -107,6 +107,10 @@ BEGIN
   END IF;
   IF max_depth NOT BETWEEN 0 AND 1000 THEN RAISE invalid_parameter_value USING MESSAGE = 'depth must be from 0 to 1000'; END IF;
   IF max_edges NOT BETWEEN 0 AND 1000000 THEN RAISE invalid_parameter_value USING MESSAGE = 'max_edges must be from 0 to 1000000'; END IF;
+  -- A table that has been dropped prints as its number.
+  IF edges::text = edges::pg_catalog.oid::text THEN
+    RAISE undefined_table USING MESSAGE = pg_catalog.format('could not open relation with OID %s', edges);
+  END IF;
   EXECUTE pg_catalog.format('SELECT pg_catalog.format_type(pg_catalog.pg_typeof(coalesce(e.%I, e.%I)), -1) FROM (SELECT) one LEFT JOIN (SELECT * FROM %s LIMIT 0) e ON true',
     source_column, target_column, edges) INTO node_type;
   IF node_type LIKE '%[]' AND max_depth > 0 THEN RAISE feature_not_supported USING MESSAGE = 'a graph whose nodes are arrays is not supported'; END IF;

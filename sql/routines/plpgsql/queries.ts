@@ -226,6 +226,7 @@ export function quickRow(frame: Frame, { prepared }: Planned, parameters: readon
   for (const { target, mode } of locksOf(session, prepared, parameters))
     if (txn.lockTarget(target, mode, 'skip') === false) return 'more'
   if (frame.isVolatile || !txn.hasBegun) txn.beginStatement()
+  session.transaction.refuseReplaced(prepared.relationsUsed)
   return session.runner.lookUp(point, txn, parameters)
 }
 
@@ -265,6 +266,7 @@ export function* queryRows<F extends Asking>(
   const txn = session.transaction.ensure()
   if (frame.isVolatile || !txn.hasBegun) txn.beginStatement()
   else if (writes.length > 0 || command !== 'select') throw inQuery(notVolatile(command), planned.fragment)
+  session.transaction.refuseReplaced(prepared.relationsUsed)
   if (writes.length > 0 && session.transaction.readOnly) refuseReadOnly(session.catalog, prepared.query, writes)
   const mark = (writes.length > 0 && !isLazy) || prepared.suspends ? session.transaction.statementMark() : undefined
   const caller = { context: isCursor ? undefined : contextOf(planned.fragment) }
