@@ -36,6 +36,7 @@ import { type ErrorFields, type SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { committedCatalog, lockDependencies } from './drop/dependency-locks.ts'
 import { commandEnds, commandStarts } from './events/event-firing.ts'
+import { lockKeptNames } from './kept-text-locks.ts'
 import { holdTexts } from './kept-texts.ts'
 import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
@@ -97,6 +98,7 @@ export function defineDdl<K extends TagOf>(
         if (session.transaction.txn === txn) {
           followExtensions(ddl.editor, mark)
           holdTexts(ddl, mark)
+          lockKeptNames(ddl, mark, committed)
           await lockDependencies(ddl, mark, committed)
           await lockLabels(ddl, mark, committed)
         }

@@ -66,6 +66,29 @@ test.each([
   expect((await race('select lo_unlink(5)', statement, 'commit', 'alter large object 5 owner to r')).answer).toBe(tag)
 })
 
+const NAMED = `create schema s; create schema e; create table s.log (i text); create extension hstore;
+  create function s.f(int) returns int language sql return $1 + 1; create domain s.n int`
+const ACTION = `insert into s.log values (hstore('a', s.f(1)::s.n::text) -> 'a')`
+const KEPT = [
+  [`create rule kept as on insert to t do also ${ACTION}`, 'insert into t values (1)'],
+  [`create function kept() returns void begin atomic ${ACTION}; end`, 'select kept()'],
+] as const
+
+test.each([
+  ['alter function s.f rename to g', 's'],
+  ['alter function s.f set schema e', 's'],
+  ['alter domain s.n rename to m', 's'],
+  ['alter schema s rename to z', 'z'],
+  ['alter extension hstore set schema e', 's'],
+])('a text that is being made is not left with an old name: %s', async (rename, schema) => {
+  for (const [create, use] of KEPT) {
+    const { ask } = await race(create, rename, 'commit', NAMED)
+    expect(await ask(use)).not.toContain('ERROR')
+    expect(await ask(`table ${schema}.log`)).toBe('2\nSELECT 1')
+    expect((await race(rename, create, 'commit', NAMED)).answer).toMatch(/ERROR (42|3F)/)
+  }
+})
+
 test('default privileges give nothing to a role that is gone', async () => {
   const before = 'alter default privileges grant select on tables to r'
   const [create, drop] = ['create table n ()', 'drop owned by r; drop role r']

@@ -381,7 +381,8 @@ export class Editor extends CatalogView implements CatalogEditor {
     this.local = this.#committed.local.fork()
     this.shared = this.#committed.shared.fork()
     this.#version = nextVersion()
-    this.invalidate('type')
+    // Types too.
+    this.invalidate('extension')
     for (const change of this.#changes) this.#apply(change)
   }
 

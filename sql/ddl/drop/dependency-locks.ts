@@ -156,7 +156,7 @@ function newDependencies({ editor }: Ddl, mark: number, before: CatalogView): It
 const isDependent = (kind: DescriptorKind): kind is DependentKind => DEPENDENT_KINDS.some((each) => each === kind)
 
 /** The built-in members of an extension come and go with it. */
-function extensionOf(catalog: CatalogView, { classOid, object }: ObjectAddress): ObjectAddress | undefined {
+export function extensionOf(catalog: CatalogView, { classOid, object }: ObjectAddress): ObjectAddress | undefined {
   if (object >= FIRST_USER_OID || classOid === CLASS.namespace) return undefined
   const type = classOid === CLASS.type ? catalog.typeRow(object) : undefined
   const wanted = type?.isArray === true ? type.element : object
@@ -167,7 +167,7 @@ function extensionOf(catalog: CatalogView, { classOid, object }: ObjectAddress):
   return undefined
 }
 
-function descriptorAt(catalog: CatalogView, { classOid, object }: ObjectAddress): Descriptor | undefined {
+export function descriptorAt(catalog: CatalogView, { classOid, object }: ObjectAddress): Descriptor | undefined {
   const kind = KIND_OF.get(classOid)
   return kind === 'namespace' ? catalog.namespace(object) : kind && catalog.own(kind, object)
 }
