@@ -48,7 +48,14 @@ const lookUp = rereading((link: Link, key: string) => link.rows(GET, [key]))
 
 const scan = rereading(async (link: Link, parameters: readonly string[]) => {
   const rows = new JsonRows()
-  await link.run('select * from alopex.kv_scan($1, $2, $3)', parameters, rows)
+  try {
+    await link.run('select * from alopex.kv_scan($1, $2, $3)', parameters, rows)
+  } catch (error) {
+    // A table that was imported by itself is not empty for want of its functions.
+    const lacksFunction = error instanceof SqlError && error.code === '42883'
+    if (!lacksFunction || (await link.rows('select from alopex.kv limit 1', [])).length === 0) throw error
+    throw sqlError('55000', 'the table alopex.kv lacks its functions', { hint: "Run SELECT alopex_enable('kv')." })
+  }
   return rows.list
 })
 

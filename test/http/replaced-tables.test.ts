@@ -152,3 +152,10 @@ test("a user's own query sees what it sees in PostgreSQL", async () => {
   const read = query(`begin isolation level repeatable read; ${WALK.replace(`'t'`, `'base'`)}; table t`)
   expect(await behind(reload('t'), read)).toEqual(['[]'])
 })
+
+test('a scan of a table that has come without its functions says so', async () => {
+  await changer.query('drop function alopex.kv_scan')
+  expect(await route('GET /kv/scan')()).toContain('lacks its functions')
+  await changer.query(`select alopex_enable('kv')`)
+  expect(await route('GET /kv/scan')()).toContain('"key":"a"')
+})
