@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs'
 import { basename } from 'node:path'
 import { createInterface } from 'node:readline/promises'
+import { targetCalled } from '../../server/transfer/bare-names.ts'
 import { DoubtError } from '../../server/transfer/delimited/columns.ts'
 import { describe } from '../../server/transfer/delimited/describe.ts'
 import {
@@ -14,17 +15,25 @@ import {
   understand,
 } from '../../server/transfer/delimited/load.ts'
 import { unpackedName } from '../../server/transfer/file-bytes.ts'
+import { nameOf } from '../../server/transfer/formats.ts'
 import { importInto, type Where, withClient } from '../../server/transfer/place.ts'
 import { progressOn } from '../../server/transfer/progress.ts'
+import { tableCalled } from '../../server/transfer/table-names.ts'
 import type { TextOptions } from './transfer.ts'
 
 const isTerminal = (): boolean => process.stdin.isTTY && process.stderr.isTTY
 
 export async function importText(path: string, where: Where, options: TextOptions): Promise<void> {
-  const table = options.table ?? (sqlName(basename(unpackedName(path)).replace(/\.[^.]*$/, '')) || 'imported')
+  const said = options.table ?? (sqlName(basename(unpackedName(path)).replace(/\.[^.]*$/, '')) || 'imported')
   // No folder is made before the file is understood.
   const isNew = 'folder' in where && !existsSync(where.folder)
-  const present = isNew ? [] : await withClient(where, (client) => columnsOf(client, table))
+  const { table, present, warnings } = isNew
+    ? { table: said, present: [], warnings: [] }
+    : await withClient(where, async (client) => {
+        const { table: target, warnings } = await targetCalled(client, said, options.append === true)
+        const table = target.schema === tableCalled(said).schema ? said : nameOf(target)
+        return { table, present: await columnsOf(client, table), warnings }
+      })
   const understood = await settled(path, present, {
     ...(options.encoding !== undefined && { encoding: options.encoding }),
     ...(options.separator !== undefined && { separator: options.separator === 'tab' ? '\t' : options.separator }),
@@ -33,6 +42,7 @@ export async function importText(path: string, where: Where, options: TextOption
     ...(options.header !== undefined && { hasHeader: options.header }),
   })
   process.stderr.write(`${describe(understood)}\n`)
+  for (const warning of warnings) process.stderr.write(`warning: ${warning}\n`)
   if (options.yes !== true && isTerminal()) {
     const answer = await ask(`Load ${understood.rows} rows into the table ${table}? [Y/n] `)
     if (!/^(?:y(?:es)?)?$/i.test(answer)) return

@@ -18,11 +18,11 @@ export interface TextOptions {
   readonly dates?: 'dmy' | 'mdy' | 'ymd'
   readonly header?: boolean
   readonly yes?: true
+  readonly append?: true
 }
 interface Importing extends Server, TextOptions {
   readonly from?: string
   readonly to?: string
-  readonly append?: true
   readonly dialect?: 'mysql' | 'mariadb'
 }
 
@@ -60,7 +60,7 @@ export function addTransfer(
       const { BEHIND, hasCaughtUp } = await import('../replication/catch-up.ts')
       if (from !== undefined) requireStore(from)
       const options = { to, ...(format && { format }), ...(table && { tables: table }) }
-      const { tables, rows, left, unreadSequences, invalidIndexes, required, isUnsteady } = await withClient(
+      const { tables, rows, left, unreadSequences, invalidIndexes, required, isUnsteady, warnings } = await withClient(
         whereOf(from, server),
         async (client) => ({
           ...(await untilHeld(client, () => exportTables(client, options, progress))),
@@ -74,6 +74,7 @@ export function addTransfer(
         },
       )
       process.stdout.write(`${counted(rows, 'row')} of ${counted(tables, 'table')} are in ${to}\n`)
+      for (const warning of warnings ?? []) process.stderr.write(`warning: ${warning}\n`)
       if (left.length > 0) process.stderr.write(`not exported: ${left.join(', ')}. pg_dump takes them along\n`)
       if (isUnsteady === true)
         process.stderr.write('warning: definitions kept changing during the export: check that it imports\n')

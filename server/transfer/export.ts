@@ -25,6 +25,7 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { syncPath } from '../../storage/engine/sync-path.ts'
 import { ConfigError } from '../config/config.ts'
+import { pathWarnings } from './bare-names.ts'
 import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
 import { holdTables, readStorage } from './hold-tables.ts'
@@ -44,7 +45,7 @@ import {
   unreadSequencesOf,
 } from './schema.ts'
 import { steadySchema } from './steady-schema.ts'
-import { tablesCalled } from './table-names.ts'
+import { isBare, tablesCalled } from './table-names.ts'
 
 export const SCHEMA_FILE = 'schema.json'
 /** Also in the folder: which file has which table. */
@@ -82,6 +83,8 @@ export interface Exported {
   readonly required?: readonly string[]
   /** Definitions kept changing while they were read, so they may not fit each other. */
   readonly isUnsteady?: boolean
+  /** About names by which the user's search_path means other tables. */
+  readonly warnings?: readonly string[]
 }
 
 /** Whatever the database or the role has set: only these are read back alike under every setting. */
@@ -104,6 +107,9 @@ export async function exportTables(
   const chosen = [...new Set(options.tables?.map((name) => named([...all, ...partitioned], name)) ?? all)]
   if (chosen.length === 0) throw new ConfigError('there are no tables in this database')
   await holdTables(client, chosen, storage)
+  const warnings: string[] = []
+  for (const name of new Set(options.tables?.filter(isBare)))
+    warnings.push(...(await pathWarnings(client, named([...all, ...partitioned], name))))
   const tables: Found[] = []
   // A lone file of JSON lines has no schema in which to list its text columns.
   for (const table of chosen) tables.push(await examined(client, table, format === 'jsonl' && chosen.length > 1))
@@ -180,6 +186,7 @@ export async function exportTables(
     ...(invalidIndexes.length > 0 && { invalidIndexes }),
     ...(required.length > 0 && { required }),
     ...(isUnsteady ? { isUnsteady } : {}),
+    ...(warnings.length > 0 && { warnings }),
   }
 }
 

@@ -7,6 +7,7 @@ import type pg from 'pg'
 import { allowedNames } from '../../sql/transfer/column-names.ts'
 import { type Described, describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { ConfigError } from '../config/config.ts'
+import { bareTarget, pathWarnings, targetCalled } from './bare-names.ts'
 import { copyIn } from './copy-streams.ts'
 import { withEarlyRelations } from './early.ts'
 import { comparedWithExport } from './edited-files.ts'
@@ -23,7 +24,7 @@ import type { Progress } from './progress.ts'
 import { isMissing, runAll } from './run-all.ts'
 import type { Schema, Table } from './schema.ts'
 import { withoutKnownSupports } from './supports.ts'
-import { tableCalled, tablesCalled } from './table-names.ts'
+import { isBare, tablesCalled } from './table-names.ts'
 import { underUsersPath } from './users-path.ts'
 
 export interface ImportOptions {
@@ -36,7 +37,7 @@ export interface ImportOptions {
 export interface Imported {
   readonly tables: number
   readonly rows: number
-  /** Extensions of another version, files with more or fewer rows than the export wrote, renamed columns, and doubtful values. */
+  /** Extensions of another version, files with more or fewer rows than the export wrote, renamed columns, doubtful values, and names that can mean two tables. */
   readonly warnings?: readonly string[]
 }
 
@@ -53,7 +54,7 @@ export async function importTables(
     keys = [],
     remarks = [],
   } = (await stat(from)).isDirectory()
-    ? await asEdited(client, chosenOf(await ofFolder(from), options), options)
+    ? await asEdited(client, await chosenOf(client, await ofFolder(from), options), options)
     : await ofFile(client, from, options)
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
@@ -156,7 +157,7 @@ interface Source {
   readonly files: readonly string[]
   /** Of a single file of JSON. */
   readonly keys?: readonly JsonKey[]
-  /** About columns whose names no table can have, and files that were edited. */
+  /** About columns whose names no table can have, files that were edited, and names that can mean two tables. */
   readonly remarks?: readonly string[]
 }
 
@@ -177,21 +178,38 @@ async function ofFolder(folder: string): Promise<Source> {
   return { schema, files }
 }
 
-function chosenOf(source: Source, { from, table: said, append }: ImportOptions): Source {
+async function chosenOf(
+  client: pg.ClientBase,
+  source: Source,
+  { from, table: said, append }: ImportOptions,
+): Promise<Source> {
   if (said === undefined) return source
   const { schema, files } = source
   const found = tablesCalled(schema.tables, said)
   const one = found.find((table) => table.schema === 'public') ?? found[0]
   if (one === undefined) throw new ConfigError(`${from} has no table ${said}`)
-  const file = files[schema.tables.indexOf(one)]!
+  const fileOf = (table: Table): string => files[schema.tables.indexOf(table)]!
   if (append !== true)
-    throw new ConfigError(`a folder's tables are made all together: for ${said} alone, import ${file}, or say --append`)
-  return { schema: { ...schema, tables: [one] }, files: [file] }
+    throw new ConfigError(
+      `a folder's tables are made all together: for ${said} alone, import ${fileOf(one)}, or say --append`,
+    )
+  const { table, warnings } =
+    isBare(said) && one.schema === 'public'
+      ? await bareTarget(client, one.name, true)
+      : { table: one, warnings: isBare(said) ? await pathWarnings(client, one) : [] }
+  // Where the search_path has led to another schema, the folder may have that table too.
+  const wanted = found.find((each) => each.schema === table.schema) ?? one
+  return {
+    schema: { ...schema, tables: [{ ...wanted, schema: table.schema }] },
+    files: [fileOf(wanted)],
+    remarks: warnings,
+  }
 }
 
-async function asEdited(client: pg.ClientBase, { schema, files }: Source, { append }: ImportOptions): Promise<Source> {
+async function asEdited(client: pg.ClientBase, source: Source, { append }: ImportOptions): Promise<Source> {
+  const { schema, files } = source
   const tables = [...schema.tables]
-  const remarks: string[] = []
+  const remarks = [...(source.remarks ?? [])]
   for (const [i, table] of schema.tables.entries()) {
     const format = formatRead(files[i]!)
     if (format === undefined || table.columns.length === 0) continue
@@ -204,13 +222,23 @@ async function asEdited(client: pg.ClientBase, { schema, files }: Source, { appe
 }
 
 /** The statements of an export name its table: only the rows can go elsewhere. */
-function redirected(schema: Schema, { from, table: said, append }: ImportOptions): Schema {
-  if (said === undefined || (append !== true && tablesCalled(schema.tables, said).length > 0)) return schema
+async function redirected(
+  client: pg.ClientBase,
+  source: Source,
+  { from, table: said, append }: ImportOptions,
+): Promise<Source> {
+  const { schema, files } = source
+  if (said === undefined || (append !== true && tablesCalled(schema.tables, said).length > 0)) return source
   if (append !== true)
     throw new ConfigError(
       `${from} makes the table ${schema.tables[0]!.name}: to have its rows in ${said}, make that first and say --append`,
     )
-  return { ...schema, tables: schema.tables.map((table) => ({ ...table, ...tableCalled(said) })) }
+  const { table: target, warnings } = await targetCalled(client, said, true)
+  return {
+    schema: { ...schema, tables: schema.tables.map((table) => ({ ...table, ...target })) },
+    files,
+    remarks: warnings,
+  }
 }
 
 /** An export never writes `.json` or `.gz`. */
@@ -233,7 +261,8 @@ async function ofFile(client: pg.ClientBase, file: string, options: ImportOption
     )
     return { ...source, remarks: [...(source.remarks ?? []), ...lacking] }
   }
-  return await asEdited(client, { schema: redirected(JSON.parse(metadata) as Schema, options), files: [file] }, options)
+  const exported = { schema: JSON.parse(metadata) as Schema, files: [file] }
+  return await asEdited(client, await redirected(client, exported, options), options)
 }
 
 async function ofColumns(
@@ -242,11 +271,12 @@ async function ofColumns(
   columns: Described['columns'],
   options: ImportOptions,
 ): Promise<Source> {
-  const target =
+  const isAppending = options.append === true
+  const { table: target, warnings } =
     options.table === undefined
-      ? { schema: 'public', name: basename(unpackedName(file)).replace(/\.\w+$/, '') }
-      : tableCalled(options.table)
-  const present = options.append === true ? await typedColumns(client, target) : []
+      ? await bareTarget(client, basename(unpackedName(file)).replace(/\.\w+$/, ''), isAppending)
+      : await targetCalled(client, options.table, isAppending)
+  const present = isAppending ? await typedColumns(client, target) : []
   const names = allowedNames(
     columns.map(({ name }) => name),
     present.map(({ name }) => name),
@@ -256,9 +286,12 @@ async function ofColumns(
   return {
     schema: { tables: [table], before: [`CREATE TABLE ${nameOf(table)} (${described.join(', ')})`], after: [] },
     files: [file],
-    remarks: columns.flatMap(({ name }, i) =>
-      name === names[i] ? [] : `no column can be called "${name}": it is ${names[i]} here`,
-    ),
+    remarks: [
+      ...warnings,
+      ...columns.flatMap(({ name }, i) =>
+        name === names[i] ? [] : `no column can be called "${name}": it is ${names[i]} here`,
+      ),
+    ],
   }
 }
 

@@ -1,5 +1,5 @@
 /** How a user names tables on a command line: `name` or `schema.name`, as they are or in SQL's double quotes. */
-interface Named {
+export interface Named {
   readonly schema: string
   readonly name: string
 }
@@ -15,6 +15,12 @@ export function tableCalled(said: string): Named {
   if (name !== undefined) return { schema: unquoted(schema), name: unquoted(name) }
   const dot = said.indexOf('.')
   return { schema: dot < 0 ? schema : said.slice(0, dot), name: said.slice(dot + 1) }
+}
+
+/** Whether it is said without a schema. */
+export function isBare(said: string): boolean {
+  const [, schema, name] = PARTS.exec(said) ?? []
+  return name === undefined ? !said.includes('.') : schema === undefined
 }
 
 /** `matches` compares what is not in quotes. A name that has quotes of its own comes first. */
