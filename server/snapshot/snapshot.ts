@@ -249,7 +249,7 @@ async function dropTables(database: Database, patterns: readonly string[]): Prom
   return kept.size
 }
 
-/** With the fields of their row types, at any depth. */
+/** Then the fields of their row types, at any depth: those are also missed when it is their table that has gone. */
 async function columnsOf(database: Database, tables: ReadonlySet<number>): Promise<readonly string[]> {
   const columns = await database.query<{ name: string }>(
     `with recursive parts (type) as (
@@ -257,7 +257,8 @@ async function columnsOf(database: Database, tables: ReadonlySet<number>): Promi
        union select unnest(array[typelem, typbasetype, atttypid, rngsubtype]) from parts join pg_type t on t.oid = type
          left join pg_attribute on attrelid = typrelid left join pg_range on type in (rngtypid, rngmultitypid))
      select format('%s.%I.%I', relnamespace::regnamespace, relname, attname) as name from pg_attribute join pg_class c on c.oid = attrelid
-     where (attrelid = any ($1) or (relkind = 'c' and reltype in (table parts))) and attnum > 0 and not attisdropped order by attrelid, attnum`,
+     where (attrelid = any ($1) or (relkind = 'c' and reltype in (table parts))) and attnum > 0 and not attisdropped
+     order by relkind = 'c', attrelid, attnum`,
     [[...tables]],
   )
   return columns.map(({ name }) => name)

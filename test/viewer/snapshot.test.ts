@@ -95,6 +95,7 @@ test('only the chosen tables, and nothing of what was deleted, prepared or secre
 
 test.each([
   ['create materialized view chosen as table base', 'chosen.n'],
+  ['create type spot as (x int); create materialized view chosen as select n, null::spot as at from base', 'chosen.n'],
   ['create table chosen as select 1 as id, base as old from base', 'chosen.old'],
   ['create type pair as (a int, b base); create table chosen (pairs pair[])', 'pair.b'],
 ])('what is chosen does not vanish with a table that is not: %s', { timeout: 60_000 }, async (definition, lost) => {
