@@ -3,9 +3,11 @@
  * calibration can know that. So now and then a filtered search is tried beforehand, as it would go and four times as far. Where
  * these trials find clearly less than was promised, all filtered searches of that index go further, until it is tried with less.
  */
+import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { Catalog } from '../../catalog/catalog.ts'
 import type { Expression } from '../../plan/expression.ts'
 import { functionsIn, nodesOf } from '../../plan/walk.ts'
+import { SqlError } from '../../types/error.ts'
 import { meanOf } from '../../vector/live/calibration.ts'
 import type { VectorIndex } from '../../vector/vector-index.ts'
 import { Pause, type Step } from '../operator.ts'
@@ -23,6 +25,8 @@ const FURTHER = { inTrial: 4, most: 64 }
 const RELAXED_AFTER = 4096
 /** Longer answers are not tried. */
 const ROWS_MAX = 200
+/** Classes of the errors that a filter may raise for a value. */
+const ABOUT_A_ROW = /^(0A|21|22|23|3F|42|54)/
 
 class Filtered {
   /** Times the calibration's effort. */
@@ -66,7 +70,7 @@ export const furtherWithFilter = (index: VectorIndex): number => known.get(index
 /** Whether nobody can tell that it is asked of more rows. */
 export const mayBeTried = (filter: Expression | undefined, catalog: Catalog): boolean =>
   filter !== undefined &&
-  functionsIn(filter).every((each) => catalog.function(each)?.volatility !== 'v') &&
+  functionsIn(filter).every((each) => each < FIRST_USER_OID && catalog.function(each)?.volatility !== 'v') &&
   nodesOf(filter).every((node) => node.kind !== 'subplan' || node.params.length === 0)
 
 /** Before a filtered search whose effort the index chooses. `search` gives rows in order, with their distances at `at`. */
@@ -82,9 +86,14 @@ export function* tried(
   if (!filtered.next()) return
   function* distances(further: number): Generator<Pause, number[], undefined> {
     const found: number[] = []
-    for (const step of search({ ...run, given: new Set(), further })) {
-      if (step instanceof Pause) yield step
-      else if (found.push(...step.map((row) => row[at] as number)) >= run.wanted) return found.slice(0, run.wanted)
+    try {
+      for (const step of search({ ...run, given: new Set(), further })) {
+        if (step instanceof Pause) yield step
+        else if (found.push(...step.map((row) => row[at] as number)) >= run.wanted) return found.slice(0, run.wanted)
+      }
+    } catch (error) {
+      // The search itself raises it, if it comes to that row.
+      if (!(error instanceof SqlError) || !ABOUT_A_ROW.test(error.code)) throw error
     }
     return []
   }
@@ -92,7 +101,7 @@ export function* tried(
   const usual = yield* distances(1)
   const bound = usual.length === 0 ? undefined : (yield* distances(FURTHER.inTrial)).at(-1)
   if (filtered.further !== further) return
-  // A search that ends in a scan misses nothing.
+  // A search that ends in a scan misses nothing, and one that has failed tells of nothing missed.
   const recall = bound === undefined ? 1 : usual.filter((distance) => !(distance > bound)).length / usual.length
   filtered.add(recall - run.x.vectorSettings.minRecall)
 }
