@@ -36,7 +36,7 @@ import { type ErrorFields, type SqlError, sqlError } from '../types/error.ts'
 import { PG_CATALOG } from '../types/oids.ts'
 import { committedCatalog, lockDependencies } from './drop/dependency-locks.ts'
 import { commandEnds, commandStarts } from './events/event-firing.ts'
-import { lockKeptNames } from './kept-text-locks.ts'
+import { BusyName, lockKeptNames } from './kept-text-locks.ts'
 import { holdTexts } from './kept-texts.ts'
 import { refuseOtherDatabases } from './other-databases.ts'
 import { grantDefaults } from './privileges/default-acl.ts'
@@ -111,7 +111,8 @@ export function defineDdl<K extends TagOf>(
       } catch (error) {
         // What has committed on its way cannot begin anew.
         if (!(error instanceof Busy) || session.transaction.txn !== txn) throw error
-        session.transaction.restart(before)
+        if (error instanceof BusyName) session.transaction.takeBack(before)
+        else session.transaction.restart(before)
         const waiting = error.wait()
         if (waiting !== undefined) await session.waits.interruptible(waiting, 'Lock')
       }

@@ -13,6 +13,9 @@ import type { ObjectAddress } from '../catalog/system-tables/virtual-depend.ts'
 import type { Ddl } from './context.ts'
 import { committedCatalog, descriptorAt, extensionOf } from './drop/dependency-locks.ts'
 
+/** The statement gives up its locks while it waits: the other may yet want its tables, and PostgreSQL would have no deadlock. */
+export class BusyName extends Busy {}
+
 type Named = Pick<FunctionRow, 'name'> & Partial<Pick<FunctionRow, 'namespace'>>
 
 const isRenamed = (now: Descriptor | undefined, was: Descriptor | undefined): boolean =>
@@ -59,5 +62,5 @@ function lock(ddl: Ddl, address: ObjectAddress, mode: TableLockMode, before: Cat
   const target = `object ${session.databaseOid}:${address.classOid}:${address.object}:1`
   const take = (policy: WaitPolicy) => session.transaction.ensure().lockTarget(target, mode, policy)
   if (take('skip') === false || isRenamed(descriptorAt(committedCatalog(ddl), address), seen))
-    throw new Busy('55P03', 'could not obtain lock on a name', take)
+    throw new BusyName('55P03', 'could not obtain lock on a name', take)
 }

@@ -89,6 +89,11 @@ test.each([
   }
 })
 
+test('a rule that waits for a rename leaves its table to the other', async () => {
+  const last = 'insert into t values (1); commit'
+  expect((await race('alter function s.f rename to g', KEPT[0][0], last, NAMED)).answer).toContain('42883')
+})
+
 test('default privileges give nothing to a role that is gone', async () => {
   const before = 'alter default privileges grant select on tables to r'
   const [create, drop] = ['create table n ()', 'drop owned by r; drop role r']
