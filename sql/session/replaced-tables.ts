@@ -11,6 +11,7 @@ import type { Kv } from '../../storage/kv/kv.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
 import { OWN_SCHEMA } from '../catalog/own-routines/enable.ts'
 import type { Change } from '../catalog/store/editor.ts'
+import { sameExpression } from '../plan/walk.ts'
 import { movedSince } from './young-indexes.ts'
 
 /** A walk guards its own table, whichever that is. */
@@ -64,8 +65,14 @@ function replacedWith(oid: Oid, before: Catalog, after: Catalog): Oid[] {
   const [oldParents, parents] = [old?.parents ?? [], row?.parents ?? []]
   const isStoredAsBefore = old?.storageId === row?.storageId
   const isAsBefore =
-    isStoredAsBefore && old?.name === row?.name && old?.namespace === row?.namespace && old?.view === row?.view
-  const deprived = oldParents.filter((parent) => !isStoredAsBefore || !parents.includes(parent))
+    isStoredAsBefore &&
+    old?.name === row?.name &&
+    old?.namespace === row?.namespace &&
+    (either.kind !== 'v' || sameExpression(old?.view, row?.view))
+  // A partition that has merely gone is missing at every snapshot, as it should be.
+  const hasSuccessor = (parent: Oid): boolean =>
+    after.children(parent).some((child) => before.relation(child.oid)?.parents?.includes(parent) !== true)
+  const deprived = oldParents.filter((parent) => (parents.includes(parent) ? !isStoredAsBefore : hasSuccessor(parent)))
   // One more partition takes nothing away, unless its rows used to be looked for in the default one.
   const diverted = parents.filter(
     (parent) => !oldParents.includes(parent) && before.children(parent).some(({ bound }) => bound?.kind === 'default'),

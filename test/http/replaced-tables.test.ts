@@ -159,3 +159,21 @@ test('a scan of a table that has come without its functions says so', async () =
   await changer.query(`select alopex_enable('kv')`)
   expect(await route('GET /kv/scan')()).toContain('"key":"a"')
 })
+
+test.each([
+  ['walked_copy', 'refresh materialized view concurrently walked_copy'],
+  ['walked_view', 'create or replace view walked_view as table walked'],
+  ['walked', 'drop table walked_none'],
+])('an older snapshot still walks %s after: %s', async (edges, change) => {
+  await changer.query(`drop table if exists walked cascade; create table walked (source int, target int) partition by list (source);
+    create table walked_all partition of walked for values in (1, 2); create table walked_none partition of walked for values in (3);
+    insert into walked values (1, 2), (2, 3); create view walked_view as table walked;
+    create materialized view walked_copy as table walked; create unique index on walked_copy (source)`)
+  await changer.query('begin isolation level repeatable read; select 1')
+  try {
+    await sql(server, change)
+    expect((await changer.query(`select from alopex_graph_traverse('${edges}', '1', 3)`)).rowCount).toBe(3)
+  } finally {
+    await changer.query('rollback')
+  }
+})
