@@ -117,6 +117,11 @@ export const LAYOUTS = `SELECT coalesce(json_object_agg(oid, ${LAYOUT}), '{}') A
   FROM pg_trigger WHERE tgname = '${SYNC_TRIGGER}'`
 export type Layouts = Readonly<Record<number, string>>
 
+/** A row's key, and its other columns. */
+interface Texts {
+  readonly texts: readonly (string | null)[]
+}
+
 interface Work {
   readonly sql: Runner
   /** Rows are written one after the other, and who writes them puts OWN_PATH back after the last. */
@@ -230,7 +235,7 @@ export class Table {
   /** A row whose key is equal but spelt otherwise (1.0 and 1.00) is another one, until they are joined (twins.ts). */
   async read(key: string): Promise<Values | undefined> {
     const text = `SELECT ${this.#texts} FROM ONLY ${this.#relation} WHERE ${this.#where}`
-    return await this.#row(key, text, this.#parts(key))
+    return this.#valuesOf((await this.#sql.query<Texts>(text, this.#parts(key)))[0], key)
   }
 
   /** The key of the row that has an equal one. */
@@ -338,7 +343,14 @@ export class Table {
     if (zone !== undefined) await this.#sql.execute(SET_ZONE, [zone])
     // Under the program's path, or in its zone, a key may print otherwise: it is compared when the row is read again.
     const comparesLater = this.#isKeyedByNames || zone !== undefined
-    const row = await this.#row(comparesLater ? undefined : key, text, parameters)
+    const rows = await this.#sql.query<Texts>(text, parameters)
+    // An earlier release let the primary key change while the table synced.
+    if (rows.length > 1)
+      throw new SyncError(
+        '21000',
+        `${rows.length} rows of table ${this.name} have the key ${held}: it syncs by (${this.key.join(', ')}), which is no longer its primary key`,
+      )
+    const row = this.#valuesOf(rows[0], comparesLater ? undefined : key)
     // After an error of the database, the rollback does it.
     if (zone !== undefined) await this.#sql.execute(SET_ZONE, ['UTC'])
     const readsAgain = sign === '+' && (this.#mayHoldNames || zone !== undefined)
@@ -349,8 +361,7 @@ export class Table {
     return stored ?? row
   }
 
-  async #row(key: string | undefined, text: string, values: readonly (string | null)[]): Promise<Values | undefined> {
-    const [row] = await this.#sql.query<{ texts: (string | null)[] }>(text, values)
+  #valuesOf(row: Texts | undefined, key: string | undefined): Values | undefined {
     if (row === undefined || (key !== undefined && row.texts[0] !== key)) return undefined
     return new Map(this.#columns.map((column, i) => [column, row.texts[i + 1]!]))
   }

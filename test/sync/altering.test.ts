@@ -5,6 +5,7 @@ import { expect, onTestFinished, test, vi } from 'vitest'
 import { Step } from '../../server/sync/ledger.ts'
 import { Client, ClientOptions } from '../../server/sync/sync.ts'
 import { Line } from '../../server/sync/transport.ts'
+import { PLAIN, syncTriggers } from '../../sql/catalog/descriptors/sync-schema.ts'
 import { agreed, inSync, type Node, ok, pair, startNode, temporaryFolder } from './nodes.ts'
 
 const rowsOf = async (nodes: readonly Node[], table = 't'): Promise<string> =>
@@ -525,3 +526,22 @@ test('a default that loses is no conflict because a counter was declared beside 
   expect((await agreed([a, b], 'SELECT v FROM t')).join()).toBe('done')
   expect(await agreed([a, b], 'SELECT kept, lost FROM alopex_conflicts')).toEqual([])
 })
+
+test.each(['DELETE FROM t', "UPDATE t SET note = 'changed'"])(
+  'rows that share the key by which an earlier release left their table syncing survive %s',
+  async (statement) => {
+    const columns = 'id int, tenant int, note text'
+    // As the dump of such a table has it.
+    const [a, b] = await pair(
+      `CREATE TABLE t (${columns}, PRIMARY KEY (id)) WITH (alopex.sync = on)`,
+      `CREATE TABLE other (id int PRIMARY KEY) WITH (alopex.sync = on); CREATE TABLE t (${columns}, PRIMARY KEY (id, tenant));
+      ${syncTriggers('t', `'t', '${JSON.stringify(PLAIN)}', 'id'`)}`,
+    )
+    await b.sql("INSERT INTO t VALUES (1, 1, 'first'), (1, 2, 'second')")
+    await inSync(b)
+    await a.sql(statement)
+    expect((await a.wait()).error().code).toBe('unapplied')
+    expect(await ok(b.deadLetters())).toMatchObject([{ table: 't', code: '21000' }])
+    expect(await b.sql('SELECT note FROM t ORDER BY tenant')).toEqual([{ note: 'first' }, { note: 'second' }])
+  },
+)
