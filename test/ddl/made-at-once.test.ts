@@ -1,20 +1,29 @@
 /** Two open transactions that define the same thing, or drop what the other needs, end as if one had come after the other. */
-import { expect, onTestFinished, test } from 'vitest'
+import { afterEach, expect, onTestFinished, test } from 'vitest'
 import { openEmbedded } from '../session/embedded.ts'
+
+/** One at a time: on a cluster, databases that are open together share their roles. */
+let open: Awaited<ReturnType<typeof openEmbedded>> | undefined
+async function closeOpen() {
+  await open?.close()
+  open = undefined
+}
+afterEach(closeOpen)
 
 /** Gives the second one's answer. */
 async function race(first: string, second: string, last = 'commit', before?: string) {
-  const { ask, close } = await openEmbedded()
-  onTestFinished(close)
+  await closeOpen()
+  open = await openEmbedded()
+  const { ask } = open
   await ask(`create role r; create table t (i int); create type c as (i int); create publication p`)
   await ask('create domain d int; create domain over_d d; create table of_d (a d)')
   await ask('select lo_create(5)')
   if (before !== undefined) await ask(before)
   await ask(`begin; ${first}`, 'first')
   const waiting = ask(second, 'second')
-  await expect
-    .poll(() => ask('select true as waits from pg_locks where not granted'), { timeout: 20_000 })
-    .toMatch(/^t$/m)
+  // Not pg_locks, which is each node's own.
+  const waits = `select true from pg_stat_activity where pg_blocking_pids(pid) <> '{}' and datname = current_database()`
+  await expect.poll(() => ask(waits), { timeout: 20_000 }).toMatch(/^t$/m)
   expect(await ask(last, 'first')).toContain('COMMIT')
   return { ask, answer: await waiting }
 }
