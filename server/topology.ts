@@ -355,6 +355,7 @@ function openStore(path: string, config: Config, log: Log, hasTime?: () => boole
     const unsafeNoSync = process.env.ALOPEX_UNSAFE_NO_SYNC === '1'
     const engine = openRocksEngine({
       path,
+      owns: true,
       cacheBytes: cacheBytes(config),
       unsafeNoSync,
       hasTime,

@@ -33,6 +33,10 @@ const CONNECTS_MAX = 20
 const ROLLBACK = /^\s*(?:rollback|abort)(?:\s+(?:work|transaction))?[\s;]*$/i
 const LEFT_OPEN =
   'a transaction was left open in a session of the pool: what later calls write there is lost unless COMMIT reaches that session. Use db.transaction(), or end a transaction before release()'
+/** So long calls wait for a session, while none comes back or runs anything, before the program is warned. */
+const STARVED_MS = 5000
+const STARVED =
+  'all sessions of the pool are taken and idle, and further calls wait for one. Inside db.transaction() use its argument, not db; release what pool.connect() gave; or raise Config.sessions'
 const ENDED = 'Cannot use a pool after calling end on the pool'
 const ROLLED_BACK = 'the pool has ended with a transaction still open: all that was written in it is rolled back'
 
@@ -56,6 +60,9 @@ export class Pool extends pg.Pool implements Target {
   /** Of a session that has ended, until the program has been told. */
   #loss: string | undefined
   #hasWarned = false
+  /** While calls wait, and for good once it has warned. */
+  #starving: NodeJS.Timeout | undefined
+  #releases = 0
 
   constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
     super({
@@ -74,6 +81,7 @@ export class Pool extends pg.Pool implements Target {
       if (isLeftOpen(client as Client)) this.#takenOpen.add(client as Client)
     })
     this.on('release', (isBroken, client) => {
+      this.#releases++
       this.#taken.delete(client as Client)
       if (this.#takenOpen.delete(client as Client) && isBroken && (client as Client).isInTransaction)
         this.loseTransaction()
@@ -211,6 +219,20 @@ export class Pool extends pg.Pool implements Target {
       })
     if (this.#pause === undefined) connect()
     else void this.#pause.then(connect)
+    this.#watchWaiting()
+  }
+
+  /** Transactions whose functions call `db` wait for each other's sessions for ever. */
+  #watchWaiting(): void {
+    if (this.#starving !== undefined || this.waitingCount === 0) return
+    const releases = this.#releases
+    this.#starving = setTimeout(() => {
+      const isStuck =
+        this.#releases === releases && [...this.#taken].every((each) => each.isReplaceable || each.readyForQuery)
+      if (isStuck && this.waitingCount > 0) return process.emitWarning(STARVED)
+      this.#starving = undefined
+      this.#watchWaiting()
+    }, STARVED_MS).unref()
   }
 
   /** Does the work as soon as there is no session whose end the program would notice. Otherwise says why not. */

@@ -1,7 +1,6 @@
 /** Opens the database behind the library: of a folder as the server does, or in memory. */
-import { existsSync, realpathSync } from 'node:fs'
 import { devNull } from 'node:os'
-import { basename, dirname, join, resolve } from 'node:path'
+import { resolve } from 'node:path'
 import { openDatabase } from '../../sql/embedded/database.ts'
 import { registerForeignTables } from '../../sql/foreign/foreign.ts'
 import type { Layer } from '../../sql/session/settings/settings.ts'
@@ -9,7 +8,7 @@ import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { systemClock } from '../../storage/keys/clock.ts'
 import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
-import { type Config, readConfig, StoreLockedError } from '../config/config.ts'
+import { type Config, readConfig } from '../config/config.ts'
 import { ServerConfiguration } from '../config/configuration.ts'
 import { connectForeign } from '../foreign-link.ts'
 import { memoryLeft } from '../limits/memory.ts'
@@ -23,29 +22,10 @@ export const MEMORY = ':memory:'
 /** A program's own output is its own: only what an operator has to know is written to stderr. */
 const LOG_LEVEL = 'error'
 
-/** The folders that this thread has open, also through other copies of the package. The engine's lock keeps out other processes only. */
-const registry = globalThis as Record<symbol, Set<string> | undefined>
-const OPEN_FOLDERS = Symbol.for('alopex.openFolders')
-
 /** `leave` is called while a server asks for the folder. */
-export async function openStore(options: DatabaseOptions, leave: () => void): Promise<Topology> {
-  if (options.path === MEMORY) return openMemory(options.settings, createLog(LOG_LEVEL))
-  const open = (registry[OPEN_FOLDERS] ??= new Set())
-  const folder = realPath(resolve(options.path))
-  if (open.has(folder)) throw new StoreLockedError(`the store in ${options.path} is open already`)
-  open.add(folder)
-  try {
-    const { database, close } = await openFolder(options, leave)
-    return { database, close: (graceMs) => close(graceMs).finally(() => open.delete(folder)) }
-  } catch (error) {
-    open.delete(folder)
-    throw error
-  }
+export function openStore(options: DatabaseOptions, leave: () => void): Promise<Topology> {
+  return options.path === MEMORY ? openMemory(options.settings, createLog(LOG_LEVEL)) : openFolder(options, leave)
 }
-
-/** Also of what is not there yet. */
-const realPath = (path: string): string =>
-  existsSync(path) || dirname(path) === path ? realpathSync(path) : join(realPath(dirname(path)), basename(path))
 
 async function openFolder({ path, settings }: DatabaseOptions, leave: () => void): Promise<Topology> {
   const log = createLog(LOG_LEVEL)

@@ -43,11 +43,26 @@ export class Transaction extends Runner {
 const ISOLATIONS = ['read committed', 'repeatable read', 'serializable']
 const MET_ANOTHER = ['40001', '40P01']
 
+const OPTIONS = ['isolation', 'readOnly', 'retries']
+const warnedOf = new Set<string>()
+
+/** Other libraries call them otherwise, and a program must not believe that it has an isolation which it lacks. */
+function checked(options: TransactionOptions): TransactionOptions {
+  const unknown =
+    typeof options === 'object' ? Object.keys(options).filter((name) => !OPTIONS.includes(name)) : [String(options)]
+  for (const name of unknown.filter((each) => !warnedOf.has(each))) {
+    warnedOf.add(name)
+    process.emitWarning(`a transaction's options are { ${OPTIONS.join(', ')} }: ${JSON.stringify(name)} is ignored`)
+  }
+  return options
+}
+
 export async function inTransaction<T>(
   pool: Sessions,
   work: (transaction: Transaction) => Promise<T>,
-  { isolation, readOnly, retries = 0 }: TransactionOptions,
+  options: TransactionOptions,
 ): Promise<T> {
+  const { isolation, readOnly, retries = 0 } = checked(options)
   if (isolation !== undefined && !ISOLATIONS.includes(isolation))
     throw new RangeError(`isolation must be one of: ${ISOLATIONS.join(', ')}`)
   const modes = [isolation && `ISOLATION LEVEL ${isolation}`, readOnly && 'READ ONLY'].filter(Boolean).join(', ')

@@ -137,6 +137,9 @@ export interface Engine {
   /** The same for the keys that a page has as its values, where an engine can spare making strings of them. */
   getNamed?(entries: Page, at: Timestamp): Page
   scan(options: ScanOptions): Scanner
+  /** It has to ask other nodes for some rows. Then it pays to tell it which keys and short spans will be read one by one. */
+  hasFarRows?(): boolean
+  expect?(spans: readonly Pick<ScanOptions, 'from' | 'to'>[]): void
   /** True when some key in [from, to) has a version newer than `after` (deletion marks included). */
   changedSince(from: Key, to: Key, after: Timestamp): boolean
   getRaw(family: ColumnFamily, key: Key): Buffer | undefined
@@ -214,6 +217,8 @@ export class EngineError extends Error {
 
 export interface EngineOptions {
   readonly path: string
+  /** For who orders the commits: refused as `locked` while another does, also in this process. Its helping threads leave it out. */
+  readonly owns?: boolean
   /** Called with the error when writing ends, and with undefined when it goes on. */
   readonly onWriting?: (stopped: EngineError | undefined) => void
   /** Whether this thread would only wait for the write that it has asked for: then it may wait in the fsync itself. */

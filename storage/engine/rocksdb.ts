@@ -149,6 +149,7 @@ interface NativeModule {
     noSync: boolean,
     onDone: (batches: number, error: NativeError | undefined, refusals: number) => void,
     meanwhile: (() => void) | undefined,
+    owns: boolean,
   ): NativeEngine
 }
 
@@ -276,6 +277,7 @@ class Rocks implements RocksEngine {
         options.unsafeNoSync ?? false,
         (batches, error, refusals) => this.#onDone(batches, error, refusals),
         options.meanwhile,
+        options.owns ?? false,
       )
     } catch (error) {
       throw engineError(error, options.path)

@@ -6,6 +6,7 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
+import { Worker } from 'node:worker_threads'
 import { eq } from 'drizzle-orm'
 import { drizzle } from 'drizzle-orm/node-postgres'
 import { integer, pgTable, text } from 'drizzle-orm/pg-core'
@@ -104,6 +105,61 @@ test('a folder that one program opens twice is one database', async () => {
   const [first, second] = await Promise.all([open(folder), open(`${folder}/../data/`)])
   await first.execute('CREATE TABLE t (id int); INSERT INTO t VALUES (1)')
   expect(await second.query('TABLE t')).toEqual([{ id: 1 }])
+})
+
+test.each(['closes', 'is terminated'])(
+  'threads that open one folder lose nothing, also when the first one %s',
+  async (end) => {
+    const folder = temporaryFolder()
+    const program = join(temporaryFolder(), 'thread.mjs')
+    writeFileSync(
+      program,
+      `import { parentPort } from 'node:worker_threads'
+    import { Database } from ${JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)}
+    const db = await Database.open(${JSON.stringify(folder)})
+    parentPort.on('message', async (text) => {
+      for (let i = 0; i < 50; i++) await (text === 'close' ? db.close() : db.execute(text))
+      parentPort.postMessage('done')
+    })
+    parentPort.postMessage('open')`,
+    )
+    const thread = new Worker(program)
+    onTestFinished(async () => void (await thread.terminate()))
+    await once(thread, 'message')
+    const db = await open(folder)
+    await db.execute('CREATE TABLE log (n int); CREATE TABLE counter AS SELECT 0 AS n')
+    const text = 'INSERT INTO log VALUES (1); UPDATE counter SET n = n + 1'
+    const done = once(thread, 'message')
+    thread.postMessage(text)
+    for (let i = 0; i < 50; i++) await db.execute(text)
+    await done
+    if (end === 'closes') {
+      thread.postMessage('close')
+      await once(thread, 'message')
+    } else await thread.terminate()
+    await expect
+      .poll(() => db.query('SELECT (SELECT count(*)::int FROM log) AS rows, n FROM counter').catch(() => undefined))
+      .toEqual([{ rows: 100, n: 100 }])
+  },
+)
+
+test("a program is warned of transactions that wait for each other's sessions, and of options that are none", async () => {
+  const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  onTestFinished(() => warn.mockRestore())
+  const db = await open(Config.default().path(':memory:').sessions(1))
+  await db.transaction(async () => {}, 'serializable' as never)
+  await db.transaction(async () => {}, { isolationLevel: 'serializable', retries: 1 } as object)
+  let waiting: Promise<unknown> | undefined
+  await db.transaction(async () => {
+    waiting = db.query('SELECT 1 AS n')
+    await expect.poll(() => warn.mock.calls).toHaveLength(3)
+  })
+  expect(await waiting).toEqual([{ n: 1 }])
+  expect(warn.mock.calls.flat()).toEqual(
+    ['"serializable" is ignored', '"isolationLevel" is ignored', 'all sessions of the pool are taken and idle'].map(
+      (text) => expect.stringContaining(text),
+    ),
+  )
 })
 
 test('vectors as Float32Array', async () => {

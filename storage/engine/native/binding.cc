@@ -80,6 +80,7 @@ struct Handle {
   napi_ref keep_control = nullptr, keep_values = nullptr;
   napi_threadsafe_function completions = nullptr;
   uint32_t outstanding = 0;
+  bool owns = false;
   Status error;
 
   uint64_t At() const { return control[kAtLow] | uint64_t{control[kAtHigh]} << 32; }
@@ -100,6 +101,8 @@ struct Handle {
     many.reset();
     points.reset();
     load.reset();
+    if (owns) store->Disown();
+    owns = false;
     store.reset();
   }
 };
@@ -137,10 +140,10 @@ napi_value Throw(napi_env env, const Status& status) {
 
 struct Arguments {
   napi_env env;
-  napi_value values[6];
+  napi_value values[7];
   Handle* handle;
   Arguments(napi_env env, napi_callback_info info) : env(env) {
-    size_t count = 6;
+    size_t count = 7;
     void* data = nullptr;
     napi_get_cb_info(env, info, &count, values, nullptr, &data);
     handle = static_cast<Handle*>(data);
@@ -730,7 +733,6 @@ constexpr Function kFunctions[] = {
     {"writingProgress", WritingProgress}, {"close", Close},
 };
 
-// open(path, cacheBytes, writeBufferBytes, noSync, onDone)
 // The store is opened by another thread while this one calls `meanwhile`. What that throws stays pending.
 Status OpenBeside(napi_env env, napi_value meanwhile, const OpenOptions& options, std::shared_ptr<Store>* store) {
   Status status;
@@ -742,7 +744,7 @@ Status OpenBeside(napi_env env, napi_value meanwhile, const OpenOptions& options
   return status;
 }
 
-// open(path, cacheBytes, writeBufferBytes, noSync, onDone, meanwhile?)
+// open(path, cacheBytes, writeBufferBytes, noSync, onDone, meanwhile | undefined, owns)
 napi_value Open(napi_env env, napi_callback_info info) {
   Arguments in(env, info);
   OpenOptions options;
@@ -758,8 +760,11 @@ napi_value Open(napi_env env, napi_callback_info info) {
   napi_is_exception_pending(env, &has_thrown);
   if (has_thrown) return nullptr;
   if (!status.ok()) return Throw(env, status);
+  const bool owns = in.Flag(6);
+  if (owns && !store->Own()) return Throw(env, Status::IOError("While lock file", options.path));
 
   auto* h = new Handle;
+  h->owns = owns;
   h->store = store;
   h->points.reset(new PointReader(store));
   h->many.reset(new ManyReader(store, h->points.get()));

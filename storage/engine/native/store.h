@@ -53,6 +53,10 @@ class Store {
   static Status Open(const OpenOptions& options, std::shared_ptr<Store>* store);
   ~Store();
 
+  // One handle at a time may own it: two that each gave out timestamps would overwrite each other's commits. False: another does.
+  bool Own() { return !is_owned_.exchange(true); }
+  void Disown() { is_owned_ = false; }
+
   rocksdb::DB* db() const { return db_; }
   rocksdb::ColumnFamilyHandle* family(uint32_t id) const { return families_[id]; }
   const rocksdb::Options& data_options() const { return data_options_; }
@@ -122,6 +126,7 @@ class Store {
 
   OpenOptions options_;
   FolderLock lock_;
+  std::atomic<bool> is_owned_{false};
   std::shared_ptr<Files> files_ = std::make_shared<Files>();
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(files_);
   rocksdb::Options data_options_;
