@@ -14,6 +14,9 @@ function numbersOf({ elements }: ArrayValue): Numbers {
 const ascending = (numbers: Iterable<number>): number[] => [...numbers].sort((a, b) => a - b)
 const asSet = (numbers: Numbers): ArrayValue => ArrayValue.of(ascending(new Set(numbers)))
 const isSame = (a: Numbers, b: Numbers): boolean => ascending(a).join() === ascending(b).join()
+/** A set is made of the shorter one: the other may be a long list that each row is compared with. */
+const contains = (all: Numbers, some: Numbers): boolean =>
+  some.every(among(all.length > some.length ? all.filter(among(some)) : all))
 function among(numbers: Numbers, wanted = true): (number: number) => boolean {
   const members = new Set(numbers)
   return (number) => members.has(number) === wanted
@@ -44,9 +47,9 @@ const matches = (array: ArrayValue, query: string): boolean => holdsFor(readIntQ
 export const INTARRAY_FUNCTIONS: FunctionTable = {
   boolop: scalar(matches),
   rboolop: scalar((query: string, array: ArrayValue) => matches(array, query)),
-  _int_contains: ofTwo((a, b) => b.every(among(a))),
-  _int_contained: ofTwo((a, b) => a.every(among(b))),
-  _int_overlap: ofTwo((a, b) => a.some(among(b))),
+  _int_contains: ofTwo(contains),
+  _int_contained: ofTwo((a, b) => contains(b, a)),
+  _int_overlap: ofTwo((a, b) => (a.length < b.length ? b.some(among(a)) : a.some(among(b)))),
   _int_same: ofTwo(isSame),
   _int_different: ofTwo((a, b) => !isSame(a, b)),
   _int_union: ofTwo((a, b) => asSet(a.concat(b))),
