@@ -19,6 +19,8 @@ export function exchangeable(first: Engine): Exchangeable {
     newest: (key) => inner.newest(key),
     getMany: (keys, at) => inner.getMany(keys, at),
     scan: (options) => inner.scan(options),
+    hasFarRows: () => inner.hasFarRows?.() === true,
+    expect: (spans) => inner.expect?.(spans),
     changedSince: (from, to, after) => inner.changedSince(from, to, after),
     getRaw: (family, key) => inner.getRaw(family, key),
     scanRaw: (family, from, to) => inner.scanRaw(family, from, to),

@@ -216,6 +216,12 @@ export class DraftTxn implements Drafting {
   getNamed(entries: Page): Page | undefined {
     return this.isPlain ? this.reader.getNamed(entries) : undefined
   }
+  hasFarRows(): boolean {
+    return this.reader.hasFarRows()
+  }
+  expect(spans: readonly Span[]): void {
+    this.reader.expect(spans)
+  }
   scan(span: Span, options?: SpanOptions): Scanner {
     if (this.isPlain) return this.reader.scan(span, options)
     const reverse = options?.reverse ?? false

@@ -263,7 +263,17 @@ export interface ReadView {
 /** What a query reads of a transaction that has written nothing. */
 export type Reader = Pick<
   Txn,
-  'snapshot' | 'get' | 'getMany' | 'getNamed' | 'scan' | 'isPlain' | 'hasBeneath' | 'allAt' | 'seenAs'
+  | 'snapshot'
+  | 'get'
+  | 'getMany'
+  | 'getNamed'
+  | 'hasFarRows'
+  | 'expect'
+  | 'scan'
+  | 'isPlain'
+  | 'hasBeneath'
+  | 'allAt'
+  | 'seenAs'
 >
 
 export interface Txn {
@@ -361,6 +371,9 @@ export interface Txn {
   getMany(keys: readonly Key[]): Page
   /** The same for the keys that a page has as its values; undefined: `getMany` has to be asked. */
   getNamed(entries: Page): Page | undefined
+  /** Some lie on other nodes. Then it pays to say which keys and short spans will be read one by one. */
+  hasFarRows(): boolean
+  expect(spans: readonly Span[]): void
   /** It has no writes to merge in and notes no reads: what it reads depends on its snapshot alone. */
   readonly isPlain: boolean
   /**

@@ -10,6 +10,8 @@ export const readerAt = (engine: Engine, snapshot: Timestamp, ahead: boolean): R
   get: (key) => engine.get(key, snapshot),
   getMany: (keys) => engine.getMany(keys, snapshot),
   getNamed: (entries) => engine.getNamed?.(entries, snapshot),
+  hasFarRows: () => engine.hasFarRows?.() === true,
+  expect: (spans) => engine.expect?.(spans),
   scan: ({ from, to }, options) => engine.scan({ from, to, at: snapshot, ahead, ...options }),
   allAt: (keys) => keys,
   seenAs: (key) => key,

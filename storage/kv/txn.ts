@@ -412,6 +412,13 @@ export class KvTxn extends SnapshotHolder implements Txn {
     return this.isPlain ? this.#store.engine.getNamed?.(entries, this.snapshot) : undefined
   }
 
+  hasFarRows(): boolean {
+    return this.#store.engine.hasFarRows?.() === true
+  }
+  expect(spans: readonly Span[]): void {
+    this.#store.engine.expect?.(spans)
+  }
+
   get isPlain(): boolean {
     return this.#reads === undefined && !this.#hasEntries()
   }

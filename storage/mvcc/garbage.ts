@@ -6,14 +6,15 @@
  *     k @ 9   k @ 4   k @ 2        oldest snapshot 5: k@2 goes          oldest snapshot 9: k@4 and k@2 go
  */
 import type { Batch, Engine, Scanner } from '../engine/engine.ts'
-import { isSameKey, nextRow, rowKey, rowTimestamp, valueBytes } from '../engine/page.ts'
+import { isSameKey, nextRow, rowKey, rowsOf, rowTimestamp, valueBytes } from '../engine/page.ts'
 import { type Key, type Timestamp, timestamp } from '../keys/brand.ts'
-import { type KeySpan, successor } from '../keys/map.ts'
+import { type KeySpan, prefixSpan, successor } from '../keys/map.ts'
 
 /** Keys that are remembered one by one, about 100 bytes each. */
 const QUEUE_MAX = 65_536
 const NEWEST = Number.MAX_SAFE_INTEGER as Timestamp
 const SWEEP_ROWS = 256
+const HISTORY_ROWS = 16
 /** So many versions are looked at to tell whether there is much to remove; it is much when one of so many goes. */
 const DENSITY_ROWS = 32_768
 const DENSITY_BYTES = 8 << 20
@@ -53,10 +54,13 @@ export class GarbageQueue {
   /** Adds the purges of at most `keys` keys to the batch, as far as the watermark allows; returns their number. */
   collect(engine: Engine, batch: Batch, watermark: Timestamp, keys: number): number {
     let purged = 0
+    const histories = engine.hasFarRows?.() === true ? historiesOf(engine, this.#due(watermark, keys)) : undefined
     for (let n = 0; n < keys && this.#first < this.#queue.length; n++) {
       const entry = this.#queue[this.#first]!
       if (entry.at > watermark) break
-      purged += entry.removed ? purgeHistory(engine, batch, entry) : purgePrevious(engine, batch, entry)
+      const history = histories?.get(entry.key)
+      if (history !== undefined) purged += purgeKnown(batch, entry, history)
+      else purged += entry.removed ? purgeHistory(engine, batch, entry) : purgePrevious(engine, batch, entry)
       this.#queue[this.#first++] = undefined
     }
     if (this.#first > 4096 && this.#first * 2 > this.#queue.length) {
@@ -65,6 +69,47 @@ export class GarbageQueue {
     }
     return purged
   }
+
+  #due(watermark: Timestamp, keys: number): Superseded[] {
+    return (this.#queue.slice(this.#first, this.#first + keys) as Superseded[]).filter(({ at }) => at <= watermark)
+  }
+}
+
+/** All versions of a key up to some time, the newest first. */
+type History = readonly { readonly at: Timestamp; readonly isDeletion: boolean }[]
+
+/** Where rows lie on other nodes, those that have to be looked up go there together. Keys with many versions are left out. */
+function historiesOf(engine: Engine, due: readonly Superseded[]): ReadonlyMap<Key, History> {
+  const unknown = due.filter(({ removed, previous }) => removed || previous === undefined)
+  const spans = [...new Set(unknown.map(({ key }) => key))].sort().map(prefixSpan)
+  const at = timestamp(Math.max(0, ...due.map((each) => each.at)))
+  const histories = new Map<Key, History>()
+  let next = 0
+  const itinerary = { length: spans.length, coming: () => spans.slice(next) }
+  for (const span of spans) {
+    next++
+    const scanner = engine.scan({ ...span, at, versions: true, itinerary })
+    try {
+      const page = scanner.next(HISTORY_ROWS)
+      const history = (page === undefined ? [] : rowsOf(page)).map((row) => ({
+        at: row.timestamp,
+        isDeletion: row.value.length === 0,
+      }))
+      if (page === undefined || scanner.next(1) === undefined) histories.set(span.from, history)
+    } finally {
+      scanner.close()
+    }
+  }
+  return histories
+}
+
+/** As the next two. */
+function purgeKnown(batch: Batch, { key, at, removed, previous }: Superseded, history: History): number {
+  const before = history.find((version) => version.at < at)
+  const replaced = previous ?? (before?.isDeletion === false ? before.at : undefined)
+  const versions = removed ? history.map((version) => version.at).filter((each) => each <= at) : [replaced ?? []].flat()
+  for (const version of versions) batch.purge(key, version)
+  return versions.length
 }
 
 /** An update: the one version before it (the versions before that one had their own updates in the queue). */

@@ -8,6 +8,9 @@ import type { TestServer } from '../support/server.ts'
 const walkOf = (table: string, direction: string): string =>
   `select source, target, depth from alopex_graph_traverse('${table}', '0', 3, '${direction}') order by 1, 2, 3`
 
+const trips = async (a: TestServer): Promise<number> =>
+  Number(/^alopex_remote_reads_total (\d+)/m.exec((await http(a, 'GET /metrics')).text)![1])
+
 /** Tables of which the coordinator has no row give what they gave while it had all, for a few round trips. */
 async function walkWideLevels(a: TestServer): Promise<void> {
   const tables = ['wide_plain', 'wide_cut', 'wide_hashed']
@@ -45,17 +48,52 @@ async function walkWideLevels(a: TestServer): Promise<void> {
   for (const [table, key] of cuts) await sql(a, `select alopex_split('${table}', ${key})`)
   for (const [table, key, node] of cuts)
     await sql(a, `select alopex_move((select range from alopex_route('${table}', ${key}, 0)), '{${node}}'::text[])`)
-  const trips = async (): Promise<number> =>
-    Number(/^alopex_remote_reads_total (\d+)/m.exec((await http(a, 'GET /metrics')).text)![1])
   for (const table of tables)
     for (const [i, walk] of walks.entries()) {
-      const before = await trips()
+      const before = await trips(a)
       expect(await sql(a, walk(table))).toEqual(expected[i])
       // The last level has 400 nodes in each direction.
-      const made = (await trips()) - before
+      const made = (await trips(a)) - before
       expect(made).toBeGreaterThan(0)
       if (walk !== written) expect(made).toBeLessThan(50)
     }
+}
+
+/** The checks of many rows with scattered keys go together, and still find what is wrong. */
+async function writeScatteredRows(a: TestServer): Promise<void> {
+  const uuid = 'md5(i::text)::uuid'
+  const rows = (from: number) => `from generate_series(${from}, ${from + 499}) i`
+  await sql(
+    a,
+    `create table owners (id uuid primary key, mail text unique, n int);
+     create table pets (id uuid primary key, owner uuid references owners on delete cascade deferrable) partition by hash (id);
+     create table pets_0 partition of pets for values with (modulus 2, remainder 0);
+     create table pets_1 partition of pets for values with (modulus 2, remainder 1);
+     create table notes (id uuid primary key, owner uuid references owners on delete cascade); create index on notes (owner);
+     insert into owners select ${uuid}, md5(i || 'm'), i from generate_series(1, 20000) i;
+     insert into notes select md5(i || 'n')::uuid, ${uuid} from generate_series(1, 20000) i;
+     insert into pets select ${uuid} from generate_series(1, 20000) i`,
+  )
+  // The tables that follow lie in that range too.
+  const first = `'${'0'.repeat(32)}'::uuid`
+  await sql(a, `select alopex_split('owners', ${first})`)
+  await sql(a, `select alopex_move((select range from alopex_route('owners', ${first})), '{b}'::text[])`)
+  for (const text of [
+    `insert into owners select ${uuid}, md5(i || 'm'), i ${rows(30001)}`,
+    `insert into owners select gen_random_uuid(), md5(i || 'm') ${rows(1)} on conflict (mail) do update set n = 0`,
+    `delete from owners where n between 1001 and 1500`,
+    `insert into pets select md5(i || 'p')::uuid, ${uuid} ${rows(2001)}`,
+    `set constraints all deferred; insert into pets select md5(i || 'p')::uuid, ${uuid} ${rows(3001)}`,
+    `select count(n) from (select ${uuid} as id ${rows(5001)} offset 0) wanted join owners using (id)`,
+  ]) {
+    const before = await trips(a)
+    await sql(a, text)
+    expect((await trips(a)) - before, text).toSatisfy((made: number) => made > 0 && made < 150)
+  }
+  await expect(sql(a, `insert into owners select ${uuid} ${rows(29502)}`)).rejects.toThrow('owners_pkey')
+  await expect(sql(a, `insert into notes select ${uuid}, ${uuid} ${rows(502)}`)).rejects.toThrow('notes_owner_fkey')
+  const counts = ['owners', 'owners where n = 0', 'notes', 'pets'].map((each) => `(select count(*)::int from ${each})`)
+  expect(await sql(a, `select ${counts}`)).toEqual([[20000, 500, 19500, 21000]])
 }
 
 test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS }, async () => {
@@ -87,8 +125,8 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
   )) as [string, string]
   await move('alopex.kv', `'${near}'::text`, 'b,a')
   await move('alopex.kv', `'${far}'::text`, 'c,b')
-  expect(await get(`/route?key=${near}`)).toMatchObject({ shard: 'b', nodes: ['a', 'b'] })
-  expect(await get(`/route?key=${far}`)).toMatchObject({ shard: 'c', nodes: ['b', 'c'] })
+  await expect.poll(() => get(`/route?key=${near}`)).toMatchObject({ shard: 'b', nodes: ['a', 'b'] })
+  await expect.poll(() => get(`/route?key=${far}`)).toMatchObject({ shard: 'c', nodes: ['b', 'c'] })
   expect([await put(far, 2), await put(far, 3), (await get(`/kv?key=${far}`)).value]).toEqual([200, 'AX002', '2'])
 
   await sql(a, `select alopex_enable('graph')`)
@@ -116,6 +154,7 @@ test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS },
   ])
 
   await walkWideLevels(a)
+  await writeScatteredRows(a)
   await c.kill()
   await expect.poll(() => get('/v1/cluster/status')).toMatchObject({ partitioned: true, ranges: { without_leader: 4 } })
   const gapped = await get(TRAVERSE)

@@ -8,7 +8,8 @@ import { openMemoryEngine } from '../../storage/engine/memory.ts'
 import { PageBuilder, rowsOf } from '../../storage/engine/page.ts'
 import { key, type NodeId, nodeId, rangeId, timestamp } from '../../storage/keys/brand.ts'
 import { type Clock, systemClock } from '../../storage/keys/clock.ts'
-import { type KeySpan, TABLES } from '../../storage/keys/map.ts'
+import { type KeySpan, prefixSpan, TABLES } from '../../storage/keys/map.ts'
+import { GarbageQueue } from '../../storage/mvcc/garbage.ts'
 import { readDirectory, split, writeChange } from '../../storage/router/directory.ts'
 import { withFarRanges } from '../../storage/router/far/far.ts'
 import {
@@ -198,6 +199,101 @@ describe('rows on other nodes', () => {
     for (let n = 0; n < 400; n++) same(n, { at: timestamp(35) })
     expect(reads.length).toBeLessThan(25)
     for (let n = 0; n < 400; n += 3) same(n, { tombstones: n % 2 === 0 })
+  })
+
+  test('keys that descend are fetched in stretches too', async () => {
+    const { far, holders, reads } = await cluster([], [0, 1, 2])
+    const { engine } = holders[1]!
+    for (let n = 900; n >= 0; n--) expect(textAt(far, n, 35)).toBe(textAt(engine, n, 35))
+    expect(reads.length).toBeLessThan(45)
+    for (let n = 0; n < 400; n++) {
+      const span = { from: rowKey(n), to: rowKey(n + 3), at: timestamp(35) }
+      expect(scanned(far, span)).toEqual(scanned(engine, span))
+    }
+  })
+
+  const scattered = (count: number) => Array.from({ length: count }, (_, n) => (n * 131) % ROWS)
+
+  test('scattered keys that were expected come together, and only when one is read', async () => {
+    const { far, holders, reads } = await cluster([1], [0, 1, 2])
+    far.expect!(scattered(150).map((n) => prefixSpan(rowKey(n))))
+    expect(reads).toEqual([])
+    for (const n of scattered(150)) expect(textAt(far, n, 35)).toBe(textAt(holders[1]!.engine, n, 35))
+    expect(reads).toHaveLength(2)
+  })
+
+  test('few come along while commits keep ending what was fetched', async () => {
+    const { far, holders, whereabouts, reads } = await cluster([], [0, 1, 2])
+    const numbers = scattered(ROWS).filter((n) => n < 100)
+    far.expect!(numbers.map((n) => prefixSpan(rowKey(n))))
+    for (const [i, n] of numbers.slice(0, 4).entries()) {
+      holders[1]!.whereabouts.setApplied(rangeId(2), 6 + i)
+      whereabouts.setNeeded(rangeId(2), 6 + i)
+      textAt(far, n, 35)
+    }
+    expect(reads.map((read) => (read as ScanRead).further!.spans.length)).toEqual([63, 3, 3, 3])
+  })
+
+  test('whatever was expected, reads give what the holder has, also between commits and from an earlier release', async () => {
+    const span = fc.record({ n: fc.nat(ROWS + 20), length: fc.constantFrom(1, 1, 3, 120) })
+    const step = fc.record({ span: fc.nat(), at: fc.constantFrom(15, 25, 35, 99), write: fc.nat(5) })
+    const spans = fc.array(span, { minLength: 8, maxLength: 40 })
+    const property = fc.property(
+      spans,
+      fc.array(step, { minLength: 30 }),
+      fc.boolean(),
+      async (given, steps, isOlder) => {
+        const { holders, whereabouts } = await cluster([], [0, 1, 2])
+        const { engine, whereabouts: there } = holders[1]!
+        const ask = askInTurn((_, read) =>
+          answerRead(engine, there, isOlder && read.kind === 'scan' ? withoutFurther(read) : read),
+        )
+        const far = withFarRanges(holders[0]!.engine, { whereabouts, ask, clock: systemClock })
+        const expected = given.map(({ n, length }) => ({ from: rowKey(n), to: rowKey(n + length) }))
+        far.expect!(expected)
+        for (const [i, { span, at, write }] of steps.entries()) {
+          const { n } = given[span % given.length]!
+          if (write < 2) {
+            const batch = engine.createBatch()
+            if (write === 0) batch.remove(rowKey(n), timestamp(40 + i))
+            else batch.put(rowKey(n), timestamp(40 + i), Buffer.from('new'))
+            await engine.write(batch, 'buffered')
+            const { id } = whereabouts.routeOf(rowKey(n))!
+            there.setApplied(id, 6 + i)
+            whereabouts.setNeeded(id, 6 + i)
+          }
+          const read = { ...expected[span % given.length]!, at: timestamp(at) }
+          if (i % 2 === 0) expect(scanned(far, read)).toEqual(scanned(engine, read))
+          expect(textAt(far, n, at)).toBe(textAt(engine, n, at))
+          expect(far.newest(rowKey(n))).toEqual(engine.newest(rowKey(n)))
+        }
+      },
+    )
+    await fc.assert(property)
+  })
+
+  test('garbage collection looks keys up together, and purges what it would purge at home', async () => {
+    const entry = fc.record({ n: fc.nat(ROWS + 20), at: fc.constantFrom(10, 20, 30, 70), removed: fc.boolean() })
+    const property = fc.property(
+      fc.array(entry, { minLength: 40 }),
+      fc.constantFrom(25, 99),
+      async (entries, watermark) => {
+        const { far, holders, reads } = await cluster([1], [0, 1, 2])
+        const busy = far.createBatch()
+        for (let at = 40; at <= 70; at++) busy.put(rowKey(5), timestamp(at), Buffer.from('busy'))
+        await holders[1]!.engine.write(busy, 'buffered')
+        const purgedIn = (engine: Engine) => {
+          const queue = new GarbageQueue()
+          for (const { n, at, removed } of entries.toSorted((a, b) => a.at - b.at))
+            queue.add(rowKey(n), timestamp(at), removed)
+          const batch = engine.createBatch()
+          return [queue.collect(engine, batch, timestamp(watermark), 512), queue.size, Buffer.from(batch.serialize())]
+        }
+        expect(purgedIn(far)).toEqual(purgedIn(holders[1]!.engine))
+        expect(reads.length).toBeLessThan(8 + 2 * entries.filter(({ n }) => n === 5).length)
+      },
+    )
+    await fc.assert(property)
   })
 
   /** As an index scan goes through a list. */

@@ -126,6 +126,8 @@ export function readerOf(piece: Piece, reader: Reader, ahead = false): Txn {
     get: (key) => reader.get(key),
     getMany: (keys) => reader.getMany(keys),
     getNamed: (entries) => reader.getNamed(entries),
+    hasFarRows: () => reader.hasFarRows(),
+    expect: (spans) => reader.expect(spans),
     allAt: (keys) => keys,
     seenAs: (key) => key,
     scan(span, options) {

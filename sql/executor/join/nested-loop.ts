@@ -29,6 +29,7 @@ import {
 import { Pace } from '../pace.ts'
 import { mayStop } from '../plan-walk.ts'
 import { compileKept } from '../rescan.ts'
+import { partnersExpecter } from './coming-partners.ts'
 import { compileFirstPartners } from './first-partners.ts'
 import { rowJoiner } from './join-row.ts'
 import type { KeepInner } from './kept.ts'
@@ -66,6 +67,7 @@ function compileSlotLoop(plan: NestedLoop, outer: Operator, env: CompileEnv): Op
     remembered:
       plan.isRemembered && !isVolatilePlan(plan.inner, env.catalog) ? rememberingRuns(sides.inner) : undefined,
     values: compileRow(values, env),
+    expectPartners: partnersExpecter(plan, env),
     asksSubquery: values.some((value) => mayStop(value, env.catalog)),
     on: plan.on && compileJoinPredicate(plan.on, outerWidth, env),
     joined: rowJoiner(outerWidth, innerWidth, plan.estimate.rows),

@@ -21,6 +21,7 @@ import {
   upToFirst,
 } from '../operator.ts'
 import { repeatable, stopOf } from '../pace.ts'
+import type { ExpectPartners } from './coming-partners.ts'
 import type { InnerOpener } from './remembered.ts'
 
 /** What all runs have in common. */
@@ -33,6 +34,7 @@ export interface SlotJoin {
   readonly remembered: InnerOpener | undefined
   /** Of the slots. */
   readonly values: Compiled<MutableRow>
+  readonly expectPartners: ExpectPartners | undefined
   readonly asksSubquery: boolean
   readonly on: CompiledPair<boolean> | undefined
   readonly joined: (outer: Row, inner: Row) => MutableRow
@@ -108,6 +110,7 @@ export class SlotLoop implements Cursor {
     this.#isEnded = step === undefined
     this.#rows = step ?? NO_ROWS
     this.#at = 0
+    this.#of.expectPartners?.(this.#x, this.#rows)
     return undefined
   }
 

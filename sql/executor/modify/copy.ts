@@ -17,6 +17,7 @@ import type { CompileEnv } from '../env.ts'
 import { compilePredicate, compileValue } from '../expression/compile.ts'
 import { closeSpills } from '../memory/spill.ts'
 import type { Execution, MutableRow, Pause, RowBatch } from '../operator.ts'
+import { expectNewRows } from './coming-keys.ts'
 import { insertRows, type Progress } from './insert.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import type { TableRun } from './modify-rows.ts'
@@ -140,6 +141,7 @@ function intoTable(table: RelationRow, x: Execution, env: CompileEnv): Destinati
   return {
     triggers: run.triggers,
     *insert(rows, progress) {
+      expectNewRows(x, run, rows)
       return (yield* insertRows(run, rows, x, progress)).length
     },
     afterBatch: () => (queue.pending >= EVENTS_MAX ? queue.early(table) : []),

@@ -9,6 +9,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TriggerConstraint } from '../../catalog/catalog.ts'
 import { type Execution, SLICE_OVER, type Steps } from '../operator.ts'
+import { expectLookUps, type LookUp } from './coming-keys.ts'
 
 /** A foreign key, a unique constraint, or a constraint trigger. */
 type Deferrable = Pick<TriggerConstraint, 'oid' | 'deferrable' | 'initiallyDeferred'>
@@ -19,6 +20,8 @@ export interface DeferredCheck {
   readonly table: Oid
   /** Looks at the newest state, which need not be what it was. Throws 23503 or 23505, or what a trigger throws. */
   run(x: Execution): Steps
+  /** Of a foreign key: what it will look for. */
+  readonly lookUp?: LookUp
   /** True: it passes, whatever follows. PostgreSQL would not have put it off at all. */
   readonly isSettled?: (() => boolean) | undefined
 }
@@ -99,7 +102,8 @@ export class DeferredChecks {
       if (due.length === 0) return
       for (const entry of due) this.#running.add(entry)
       try {
-        for (const { check } of due) {
+        for (const [at, { check }] of due.entries()) {
+          expectLookUps(x, due, at, (each) => each.check.lookUp)
           yield* check.run(x)
           if (x.sliceOver()) yield SLICE_OVER
         }

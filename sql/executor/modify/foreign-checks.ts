@@ -62,7 +62,7 @@ export function* childCheck(x: Execution, fk: ForeignKey, values: Row, verified:
 const ROUTERS = Symbol('the ways into partitioned tables that foreign keys refer to')
 
 /** Where the parent of these values lies; undefined: no partition is for such a key, or only a search can tell. */
-function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPlace | undefined {
+export function parentPlace(x: Execution, fk: ForeignKey, values: Row): ParentPlace | undefined {
   const converted = fk.toParent(x)?.(values)
   return converted === undefined || converted.includes(null) ? undefined : placeOfKey(x, fk, converted)
 }
@@ -388,19 +388,7 @@ export function* childrenOf(
   const { child } = fk
   const keyOf = rowReader(child.layout, fk.constraint.columns)
   const read: ChildReader = (buffer, at) => (equals(values, keyOf(buffer, at)) ? child.read(buffer, at) : undefined)
-  const spans: readonly Span[] =
-    path === undefined
-      ? [rowSpan(x.catalog.databaseOid, fk.childTable)]
-      : equalPrefixes(
-          path.space,
-          {
-            equal: path.order.map(() => ({ kind: 'value', expression: NO_EXPRESSION })),
-            lower: undefined,
-            upper: undefined,
-            notNull: false,
-          },
-          { equal: path.order.map((at) => values[at]!), lower: null, upper: null },
-        ).map(prefixSpan)
+  const spans = path === undefined ? [rowSpan(x.catalog.databaseOid, fk.childTable)] : childSpans(path, values)
   const children: Child[] = []
   for (const span of spans) {
     const rows = path === undefined || path.clustered ? newestRows(x, span, read) : rowsOfEntries(x, span, read)
@@ -413,6 +401,20 @@ export function* childrenOf(
   if (path === undefined || !isRebuilt(x, fk, path)) return children
   const now = yield* renewed(x, fk)
   return now === undefined ? [] : yield* childrenOf(x, now, now.relabelled(fk, values), most)
+}
+
+/** Where an index has the children of these parent values. */
+export function childSpans({ space, order }: IndexPath, values: Row): Span[] {
+  return equalPrefixes(
+    space,
+    {
+      equal: order.map(() => ({ kind: 'value', expression: NO_EXPRESSION })),
+      lower: undefined,
+      upper: undefined,
+      notNull: false,
+    },
+    { equal: order.map((at) => values[at]!), lower: null, upper: null },
+  ).map(prefixSpan)
 }
 const NO_EXPRESSION = { kind: 'const', value: null, type: OID.unknown, typmod: -1 } as const
 
@@ -459,6 +461,9 @@ function* rowsOfEntries(x: Execution, span: Span, read: ChildReader): Generator<
   }
 }
 
+/** So many children of a parent are expected with those of other parents (coming-keys.ts), the others when its turn has come. */
+export const CHILDREN_AT_FIRST = 16
+
 /** The keys of the rows that index entries stand for. */
 export function* entriesIn(x: Execution, span: Span): Generator<Key, void, undefined> {
   const scanner = x.txn.scanNewest(span)
@@ -471,6 +476,7 @@ export function* entriesIn(x: Execution, span: Span): Generator<Key, void, undef
         o = at + buffer.readUInt32LE(o + 4)
         keys.push(buffer.latin1Slice(at, o) as Key)
       }
+      if (keys.length > CHILDREN_AT_FIRST && x.txn.hasFarRows()) x.txn.expect(keys.map(prefixSpan))
       yield* keys
     }
   } finally {

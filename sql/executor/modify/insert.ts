@@ -34,6 +34,7 @@ import {
 import { Pace, repeatable, singly, stopOf } from '../pace.ts'
 import { expressionsOf } from '../plan-walk.ts'
 import { compileAssignments } from './assignments.ts'
+import { expectNewRows } from './coming-keys.ts'
 import type { ExclusionRun } from './exclusion.ts'
 import { EVENTS_MAX, ForeignQueue } from './modify-foreign.ts'
 import { compilePolicies } from './modify-policies.ts'
@@ -119,6 +120,7 @@ function* inserted(insert: Insert, x: Execution): Steps {
       continue
     }
     const versions: number[][] | undefined = (queue.versions = plan.versions && [])
+    expectNewRows(x, run, step, conflict.kind === 'update' ? conflict.indexes : undefined)
     const kept = upserting === undefined ? yield* insertRows(run, step, x) : yield* upserting(step)
     x.affected += kept.length
     if (queue.pending >= EVENTS_MAX) yield* queue.early(table)

@@ -24,6 +24,7 @@ import type { Row } from '../../types/value.ts'
 import type { CompileEnv } from '../env.ts'
 import { type Execution, type MutableRow, SLICE_OVER } from '../operator.ts'
 import { ChildrenAhead, type Gone, PARENTS_MIN } from './children-ahead.ts'
+import { expectLookUps, type LookUp } from './coming-keys.ts'
 import {
   type Child,
   childCheck,
@@ -249,7 +250,12 @@ export class ForeignQueue implements Part {
     const nulls = values.reduce<number>((count, value) => count + (value === null ? 1 : 0), 0)
     if (nulls > 0 && (fk.match === 'simple' || nulls === values.length)) return
     if (this.#x.deferred?.waits(constraint))
-      this.#x.deferred.add({ constraint, table: writer.table.oid, run: (x) => deferredChild(x, fk, key, values) })
+      this.#x.deferred.add({
+        constraint,
+        table: writer.table.oid,
+        lookUp: { of: 'parent', fk, values },
+        run: (x) => deferredChild(x, fk, key, values),
+      })
     else this.#events.push({ kind: 'child', fk, key, values })
   }
 
@@ -261,6 +267,7 @@ export class ForeignQueue implements Part {
       this.#x.deferred.add({
         constraint: fk.constraint,
         table: fk.parentTable.oid,
+        lookUp: { of: 'children', fk, values: key },
         run: (x) => deferredParent(x, fk, key),
       })
     else this.#events.push({ kind: 'parent', fk, old: key, now: row && pick(row, fk.parentPositions) })
@@ -277,12 +284,14 @@ export class ForeignQueue implements Part {
     if (endingsOf(this.#x) !== undefined) this.#kept = this.#events.length
     if (this.#isPostponed && this.pending < POSTPONED_MAX) return
     const top = topOf(this.#env.catalog, target)
+    const isDue = (event: Event) => event.kind === 'child' && topOf(this.#env.catalog, event.fk.parentTable) !== top
     const events = this.#events.splice(this.#kept)
     let at = 0
     try {
       for (; at < events.length; at++) {
         const event = events[at]!
-        if (event.kind === 'child' && topOf(this.#env.catalog, event.fk.parentTable) !== top) yield* this.#work(event)
+        expectLookUps(this.#x, events, at, (each) => (isDue(each) ? lookUpOf(each) : undefined))
+        if (isDue(event)) yield* this.#work(event)
         else this.#events.push(event)
       }
     } catch (error) {
@@ -318,7 +327,9 @@ export class ForeignQueue implements Part {
   *#round(events: readonly Event[], isEarly: boolean): Waits<Ending | undefined> {
     const x = this.#x
     let ahead = events.length < PARENTS_MIN ? undefined : new ChildrenAhead(x, () => events.filter(isDeletion))
-    for (const event of events) {
+    for (let at = 0; at < events.length; at++) {
+      const event = events[at]!
+      expectLookUps(x, events, at, lookUpOf)
       const { written } = x.txn
       if (isEarly && event.kind === 'child') yield* this.#tryChild(event)
       else yield* this.#work(event, ahead)
@@ -472,6 +483,11 @@ export class ForeignQueue implements Part {
       isStale = true
     }
   }
+}
+
+function lookUpOf(event: Event): LookUp | undefined {
+  if (event.kind === 'child') return { of: 'parent', fk: event.fk, values: event.values }
+  return event.kind === 'parent' ? { of: 'children', fk: event.fk, values: event.old } : undefined
 }
 
 const isDeletion = (event: Event): event is Event & Gone & { kind: 'parent' } =>

@@ -16,7 +16,8 @@ import { type KeySpan, TABLES } from '../../keys/map.ts'
 import { KvError } from '../../range/errors.ts'
 import { readDirectory, readStamp } from '../directory.ts'
 import { NEVER, type Route, type Whereabouts } from '../whereabouts.ts'
-import { Foresight } from './foresight.ts'
+import { Expected } from './expected.ts'
+import { Foresight, ROWS_FOR_A_SPAN } from './foresight.ts'
 import { KeptRange, SINGLES } from './kept.ts'
 import {
   type Answer,
@@ -26,6 +27,7 @@ import {
   answerRead,
   asBuffer,
   type KeysPart,
+  keyBehind,
   NEWEST,
   type Newest,
   type Read,
@@ -60,6 +62,7 @@ class FarEngine implements Engine, ScanHost {
   readonly #clock: FarOptions['clock']
   readonly #kept = new Map<RangeId, KeptRange>()
   #keptBytes = 0
+  readonly #expected = new Expected()
   readonly #foresights = new WeakMap<Itinerary, Foresight>()
   readonly #sizes = new Map<string, { readonly bytes: number; readonly index: number; readonly until: number }>()
   readonly #merged = new PageBuilder()
@@ -113,11 +116,12 @@ class FarEngine implements Engine, ScanHost {
   /** Undefined: try again. */
   #fetchKey(route: Route, key: Key, at: Timestamp): Answers['key'] | undefined {
     const kept = this.#keptOf(route)
-    const known = kept.find(key, at)
+    const known = kept.find(key, at) ?? (this.#fetchExpected(kept, route, key) ? kept.find(key, at) : undefined)
     if (known !== undefined) return known
     const rows = kept.wantedRows(key)
     if (rows !== undefined) {
-      this.#fetchStretch(kept, { ...route, from: key }, rows)
+      const reverse = kept.descendsTo(key)
+      this.#fetchStretch(kept, reverse ? { ...route, to: keyBehind(key) } : { ...route, from: key }, rows, reverse)
       return kept.find(key, at)
     }
     const answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
@@ -131,9 +135,12 @@ class FarEngine implements Engine, ScanHost {
     if (foreseen !== undefined) return foreseen
     if (after !== undefined || manner.versions || manner.reverse) return this.ask(read).wait()
     const kept = this.#keptOf(route)
-    const rows = kept.wantedRowsFor(route)
-    const whole = rows === undefined ? undefined : this.whereabouts.routeOf(route.from)
-    if (whole?.id === route.id && kept.isOf(whole)) this.#fetchStretch(kept, { ...whole, from: route.from }, rows!)
+    const whole = this.whereabouts.routeOf(route.from)
+    if (whole?.id === route.id && kept.isOf(whole)) {
+      if (!kept.hasSpan(route)) this.#fetchExpected(kept, whole, route.from)
+      const rows = kept.wantedRowsFor(route)
+      if (rows !== undefined) this.#fetchStretch(kept, { ...whole, from: route.from }, rows)
+    }
     const known = kept.findSpan(route, manner)
     if (known !== undefined) return known
     const answer = this.ask(read).wait()
@@ -148,10 +155,38 @@ class FarEngine implements Engine, ScanHost {
     return this.#foresights.get(itinerary)
   }
 
-  #fetchStretch(kept: KeptRange, route: Route, rows: number): void {
-    const read: Read = { kind: 'scan', route, manner: { at: NEWEST, tombstones: true }, after: undefined, rows }
+  hasFarRows(): boolean {
+    return !this.whereabouts.isAllHere(TABLES)
+  }
+
+  expect(spans: readonly KeySpan[]): void {
+    const apart = spans.filter(({ from }) => !this.whereabouts.isHere(from))
+    if (apart.length > SINGLES) this.#expected.add(apart)
+  }
+
+  /** True: what begins with the key was expected, and has been asked for. */
+  #fetchExpected(kept: KeptRange, range: Route, key: Key): boolean {
+    if (kept.hasExpected(key)) return false
+    const spans = this.#expected.from(key, range)
+    if (spans.length === 0) return false
+    const read: Read = {
+      kind: 'scan',
+      route: { ...range, ...spans[0]! },
+      manner: { at: NEWEST, tombstones: true },
+      after: undefined,
+      rows: spans.length * ROWS_FOR_A_SPAN,
+      further: { route: range, spans: spans.slice(1) },
+    }
+    const answer = this.#wait(range, this.#begin(read)) as Answers['scan'] | undefined
+    if (answer !== undefined) this.#keep(kept, () => kept.addExpected(spans, answer))
+    return true
+  }
+
+  #fetchStretch(kept: KeptRange, route: Route, rows: number, reverse = false): void {
+    const manner = { at: NEWEST, tombstones: true, reverse }
+    const read: Read = { kind: 'scan', route, manner, after: undefined, rows }
     const stretch = this.#wait(route, this.#begin(read)) as Answers['scan'] | undefined
-    if (stretch !== undefined) this.#keep(kept, () => kept.addStretch(route, rows, stretch))
+    if (stretch !== undefined) this.#keep(kept, () => kept.addStretch(route, rows, stretch, reverse))
   }
 
   #keep(kept: KeptRange, add: () => void): void {

@@ -16,7 +16,7 @@ import { GROWTH, PIECE_ROWS_MAX, type ScanHost } from './scan.ts'
 /** Of one read: its holder has to answer before the next one is asked as well. */
 const SPANS_MAX = 1024
 /** What is asked for at first; a LIMIT may want no more. */
-const ROWS_FOR_A_SPAN = 16
+export const ROWS_FOR_A_SPAN = 16
 
 export class Foresight {
   readonly #host: Pick<ScanHost, 'whereabouts' | 'ask'>

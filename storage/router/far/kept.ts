@@ -19,13 +19,15 @@ const SHORT_ROWS = 8
 const STRETCH_ROWS = { least: 8, first: 64, most: 2048 }
 /** To fetch so many rows more takes about as long as to ask once more. */
 const ROWS_FOR_A_READ = 128
+const DESCENTS = 3
 const STRETCHES_MAX = 64
 /** What a kept key takes beside its value. */
 const KEY_BYTES = 128
+const EXPECTED_BYTES = 3 * KEY_BYTES
 
 interface Stretch extends KeySpan {
   readonly rows: Buffer
-  /** Of each row in `rows`. */
+  /** Of each row in `rows`, by ascending keys. */
   readonly places: readonly number[]
 }
 
@@ -36,11 +38,16 @@ export class KeptRange {
   readonly #singles = new Map<Key, Answer & { readonly at: Timestamp }>()
   /** The newest first. */
   readonly #stretches: Stretch[] = []
+  /** Those that were expected (expected.ts), by where they begin. */
+  readonly #expected = new Map<Key, Stretch>()
   #stretchRows = STRETCH_ROWS.first
   /** Since the last stretch was fetched. */
   #hits = 0
   /** In a row. */
   #shortScans = 0
+  /** The last key that was not here, and how many before it have each been greater than the next. */
+  #missed: Key | undefined
+  #descents = 0
 
   constructor(route: Route) {
     this.#route = route
@@ -57,7 +64,7 @@ export class KeptRange {
     const stretch = this.#stretchOf(key)
     const answer = stretch && newestIn(stretch, key)
     if (answer === undefined || (answer.newest?.timestamp ?? 0) > at) return undefined
-    this.#hits++
+    if (!this.hasExpected(key)) this.#hits++
     return answer
   }
 
@@ -66,15 +73,22 @@ export class KeptRange {
     return this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined ? undefined : this.#nextRows
   }
 
+  /** Told of each key that a stretch is fetched for. True: keys come in descending order, and it is to end with this one. */
+  descendsTo(key: Key): boolean {
+    this.#descents = this.#missed !== undefined && key < this.#missed ? this.#descents + 1 : 0
+    this.#missed = key
+    return this.#descents >= DESCENTS
+  }
+
   /** The whole of a forward scan that wants no old versions. */
   findSpan({ from, to }: KeySpan, { at, tombstones }: ScanManner): Answers['scan'] | undefined {
-    const stretch = this.#stretches.find((each) => each.from <= from && to <= each.to)
+    const stretch = this.#stretchOver({ from, to })
     if (stretch === undefined) return undefined
     const { rows, places } = stretch
     const within = places.slice(firstFrom(stretch, from), firstFrom(stretch, to))
     if (within.some((place) => rowTimestamp(rows, place) > at)) return undefined
     const shown = within.filter((place) => tombstones || valueBytes(rows, place) > 0)
-    this.#hits++
+    if (stretch !== this.#expected.get(from)) this.#hits++
     return {
       rows: Buffer.concat(shown.map((place) => rows.subarray(place, nextRow(rows, place)))),
       count: shown.length,
@@ -82,9 +96,8 @@ export class KeptRange {
   }
 
   /** As `wantedRows`, for a span that `findSpan` has no answer to. */
-  wantedRowsFor({ from, to }: KeySpan): number | undefined {
-    const isThere = this.#stretches.some((each) => each.from <= from && to <= each.to)
-    return this.#shortScans < SINGLES || isThere ? undefined : this.#nextRows
+  wantedRowsFor(span: KeySpan): number | undefined {
+    return this.#shortScans < SINGLES || this.hasSpan(span) ? undefined : this.#nextRows
   }
 
   /** What a scan has begun with that was not answered from here. */
@@ -106,20 +119,51 @@ export class KeptRange {
     this.bytes += KEY_BYTES + (answer.found?.value.length ?? 0)
   }
 
-  addStretch({ from, to }: KeySpan, wantedRows: number, answer: Answers['scan']): void {
-    const rows = asBuffer(answer.rows)
-    const places: number[] = []
-    for (let o = 0; o < rows.length; o = nextRow(rows, o)) places.push(o)
-    this.#stretches.unshift({ from, to: answer.last === undefined ? to : keyBehind(answer.last.key), rows, places })
+  hasSpan(span: KeySpan): boolean {
+    return this.#stretchOver(span) !== undefined
+  }
+
+  hasExpected(from: Key): boolean {
+    return this.#expected.has(from)
+  }
+
+  /** The answer to a scan of the first span, with the others as its further ones. */
+  addExpected([first, ...others]: readonly KeySpan[], answer: Answers['scan']): void {
+    this.#expected.set(first!.from, stretchOf(first!, answer))
+    this.bytes += EXPECTED_BYTES + answer.rows.length
+    const { rows, sizes = [] } = answer.further ?? {}
+    let start = 0
+    for (const [place, [count, bytes]] of sizes.entries()) {
+      const span = others[place]!
+      this.#expected.set(span.from, stretchOf(span, { count, rows: rows!.subarray(start, (start += bytes)) }))
+      this.bytes += EXPECTED_BYTES + bytes
+    }
+  }
+
+  addStretch(span: KeySpan, wantedRows: number, answer: Answers['scan'], reverse: boolean): void {
+    this.#stretches.unshift(stretchOf(span, answer, reverse))
     this.#stretches.splice(STRETCHES_MAX)
-    this.bytes += KEY_BYTES + rows.length
+    this.bytes += KEY_BYTES + answer.rows.length
     this.#stretchRows = wantedRows
     this.#hits = 0
   }
 
   #stretchOf(key: Key): Stretch | undefined {
-    return this.#stretches.find(({ from, to }) => from <= key && key < to)
+    return this.#expected.get(key) ?? this.#stretches.find(({ from, to }) => from <= key && key < to)
   }
+
+  #stretchOver({ from, to }: KeySpan): Stretch | undefined {
+    const covers = (each: Stretch | undefined): boolean => each !== undefined && each.from <= from && to <= each.to
+    return covers(this.#expected.get(from)) ? this.#expected.get(from) : this.#stretches.find(covers)
+  }
+}
+
+function stretchOf({ from, to }: KeySpan, answer: Answers['scan'], reverse = false): Stretch {
+  const rows = asBuffer(answer.rows)
+  const places: number[] = []
+  for (let o = 0; o < rows.length; o = nextRow(rows, o)) places.push(o)
+  if (reverse) return { from: answer.last?.key ?? from, to, rows, places: places.reverse() }
+  return { from, to: answer.last === undefined ? to : keyBehind(answer.last.key), rows, places }
 }
 
 /** The number of its first row that is not before the key. */
