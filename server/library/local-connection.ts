@@ -100,19 +100,24 @@ export class LocalConnection extends EventEmitter implements Sink {
       clientAddress: undefined,
       clientPort: undefined,
       idleSink: this,
-      onTerminate: (error) => {
-        if (!this.stream.writable) return
-        const session = this.#session
-        const holds = session?.transactionStatus === 'I' ? session.holds?.() : session && TRANSACTION
-        if (holds !== undefined) this.parameterStatus(HOLDS, holds)
-        this.#tell('errorMessage', reported(error, 'FATAL'))
-        this.#end()
+      onTerminate: (error, hasCommitted) => {
+        if (hasCommitted === true && this.#isWorking)
+          this.#queue.unshift({ isBarrier: true, run: () => this.#terminated(error) })
+        else this.#terminated(error)
       },
     })
     // It was ended meanwhile.
     if (!this.stream.writable) return this.#end()
     this.emit('backendKeyData', { processID: this.#session.pid, secretKey: this.#session.secret })
     this.emit('readyForQuery', { status: 'I' })
+  }
+  #terminated(error: Error): void {
+    if (!this.stream.writable) return
+    const session = this.#session
+    const holds = session?.transactionStatus === 'I' ? session.holds?.() : session && TRANSACTION
+    if (holds !== undefined) this.parameterStatus(HOLDS, holds)
+    this.#tell('errorMessage', reported(error, 'FATAL'))
+    this.#end()
   }
 
   query(text: string): void {

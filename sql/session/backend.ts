@@ -171,6 +171,8 @@ export abstract class Backend implements ContextHost {
   /** A long parameter is being read, and others are served meanwhile. */
   #isReading = false
   #closed = false
+  /** Its last transaction has committed writes, though it had been told to end. */
+  #hasCommittedLate = false
   readonly #paths = new SearchPaths(this)
   readonly #reports: ChangeReports
   /** From an Execute to its Sync. As in PostgreSQL, it is not idle, and only what is different by then is reported. */
@@ -572,6 +574,7 @@ export abstract class Backend implements ContextHost {
   }
 
   #transactionEnded(committed: boolean, hasWritten: boolean): void {
+    this.#hasCommittedLate = committed && hasWritten && this.#interrupts.terminated !== undefined
     if (committed && hasWritten) this.reportToken()
     if (committed) this.counters.commits++
     else this.counters.rollbacks++
@@ -730,8 +733,9 @@ export abstract class Backend implements ContextHost {
     }
     // Told to end while it ran, and it came to its end first: there is no next statement to say so.
     if (this.#interrupts.terminated !== undefined) {
+      const hasCommitted = this.#hasCommittedLate && this.transaction.block === 'idle'
       this.transaction.rollback()
-      this.identity.options.onTerminate(this.#interrupts.terminated)
+      this.identity.options.onTerminate(this.#interrupts.terminated, hasCommitted)
       return
     }
     const since = wasAtSync ? this.stateChange : this.queryStart

@@ -227,8 +227,11 @@ export interface ConnectOptions {
   readonly defaults?: readonly Layer[]
   /** Called with asynchronous notices when no statement is running. */
   readonly idleSink: Sink | undefined
-  /** The session wants its connection to be closed (pg_terminate_backend, idle timeouts): the server sends the FATAL error and closes. */
-  onTerminate(error: Error): void
+  /**
+   * The session wants its connection to be closed (pg_terminate_backend, idle timeouts): the server sends the FATAL error and closes.
+   * `hasCommitted`: what it was at has committed all the same, and is to be answered first.
+   */
+  onTerminate(error: Error, hasCommitted?: boolean): void
 }
 
 /** What one database has counted since the process began, for monitoring. */

@@ -162,6 +162,35 @@ test("a program is warned of transactions that wait for each other's sessions, a
   )
 })
 
+test.each([
+  ['execute', (db: Database, n: number) => db.execute(`INSERT INTO t VALUES (${n})`)],
+  ['execute with values', (db: Database, n: number) => db.execute('INSERT INTO t VALUES ($1)', [n])],
+  ['pool', (db: Database, n: number) => db.pool.query('INSERT INTO t VALUES ($1)', [n])],
+  ['transaction', (db: Database, n: number) => db.transaction((tx) => tx.execute(`INSERT INTO t VALUES (${n})`))],
+])('a call whose session is terminated during its commit says that it has committed: %s', async (_, insert) => {
+  const db = await open(temporaryFolder())
+  await db.execute('CREATE TABLE t (n int)')
+  const other = await db.pool.connect()
+  const answered: number[] = []
+  let isOver = false
+  const writing = (async () => {
+    for (let n = 0; !isOver; n++)
+      await insert(db, n).then(
+        () => answered.push(n),
+        (error) => expect(`${error.code} ${error.message}`).toMatch(/^(57P01|08003)|terminated|not queryable/),
+      )
+  })()
+  for (let round = 0; round < 15; round++) {
+    await expect.poll(() => answered.length).toBeGreaterThan(answered.length)
+    await other.query('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE pid <> pg_backend_pid()')
+  }
+  isOver = true
+  await writing
+  const { rows } = await other.query('SELECT n FROM t ORDER BY n')
+  other.release()
+  expect(rows.map(({ n }) => n)).toEqual(answered)
+})
+
 test('vectors as Float32Array', async () => {
   const db = await open(Config.default().path(':memory:').vectors('float32'))
   expect(await db.query("SELECT '[0.5,2]'::vector AS v")).toEqual([{ v: new Float32Array([0.5, 2]) }])
