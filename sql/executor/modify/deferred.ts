@@ -10,6 +10,7 @@ import type { Oid } from '../../../storage/keys/brand.ts'
 import type { TriggerConstraint } from '../../catalog/catalog.ts'
 import { type Execution, SLICE_OVER, type Steps } from '../operator.ts'
 import { expectLookUps, type LookUp } from './coming-keys.ts'
+import type { Verified } from './foreign-checks.ts'
 
 /** A foreign key, a unique constraint, or a constraint trigger. */
 type Deferrable = Pick<TriggerConstraint, 'oid' | 'deferrable' | 'initiallyDeferred'>
@@ -19,7 +20,7 @@ export interface DeferredCheck {
   /** Whose row was changed. */
   readonly table: Oid
   /** Looks at the newest state, which need not be what it was. Throws 23503 or 23505, or what a trigger throws. */
-  run(x: Execution): Steps
+  run(x: Execution, verified: Verified): Steps
   /** Of a foreign key: what it will look for. */
   readonly lookUp?: LookUp
   /** True: it passes, whatever follows. PostgreSQL would not have put it off at all. */
@@ -101,10 +102,12 @@ export class DeferredChecks {
         ) as (Entry & { kind: 'check' })[]
       if (due.length === 0) return
       for (const entry of due) this.#running.add(entry)
+      const verified: Verified = new Map()
       try {
         for (const [at, { check }] of due.entries()) {
           expectLookUps(x, due, at, (each) => each.check.lookUp)
-          yield* check.run(x)
+          yield* check.run(x, verified)
+          if (check.lookUp === undefined) verified.clear()
           if (x.sliceOver()) yield SLICE_OVER
         }
       } finally {

@@ -47,9 +47,15 @@ function described(x: Execution, table: RelationRow, columns: readonly number[],
   return `Key (${rows.map((row) => row.name).join(', ')})=(${texts.join(', ')})`
 }
 
+/** Parents that are known to be there, and locked. It holds until a trigger or an action may have taken one away. */
+export type Verified = Map<ForeignKey, Set<Key>>
+const VERIFIED_MAX = 10_000
+
 /** Throws 23503 unless the parent of these child values is there; locks it. */
-export function* childCheck(x: Execution, fk: ForeignKey, values: Row, verified: Set<Key> | undefined): Waits<void> {
+export function* childCheck(x: Execution, fk: ForeignKey, values: Row, known: Verified): Waits<void> {
   if (values.includes(null)) throw notPresent(x, fk, 'MATCH FULL does not allow mixing of null and nonnull key values.')
+  let verified = known.get(fk)
+  if (verified === undefined || verified.size >= VERIFIED_MAX) known.set(fk, (verified = new Set()))
   const found = yield* findParent(x, fk, values, verified)
   if (!found)
     throw notPresent(
@@ -284,7 +290,7 @@ export function* lockChildTables(x: Execution, given: ForeignKey, mode: TableLoc
 // ---- checks that were deferred
 
 /** At the end of the transaction: the child row must still be there, with these values, for its parent to matter. */
-export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row): Waits<void> {
+export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: Row, verified: Verified): Waits<void> {
   const found = isDropped(x, fk) ? undefined : x.txn.getNewest(key)
   if (found === undefined) return
   const now = pick(fk.child.read(found.buffer, found.start), fk.childPositions)
@@ -296,7 +302,7 @@ export function* deferredChild(x: Execution, fk: ForeignKey, key: Key, values: R
   )
   if (!same) return
   const current = yield* lockParentTables(x, fk, values)
-  if (current !== undefined) yield* childCheck(x, current, current.relabelled(fk, values), undefined)
+  if (current !== undefined) yield* childCheck(x, current, current.relabelled(fk, values), verified)
 }
 
 export function* deferredParent(x: Execution, fk: ForeignKey, key: Row): Waits<void> {

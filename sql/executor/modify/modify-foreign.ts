@@ -35,6 +35,7 @@ import {
   lockChildTables,
   lockParentTables,
   noAction,
+  type Verified,
   type Waits,
 } from './foreign-checks.ts'
 import { type ForeignKey, foreignKeyOf, pick } from './foreign-key.ts'
@@ -58,8 +59,6 @@ const NO_EVENTS: readonly Event[] = []
 
 type LateCheck = (x: Execution) => Waits<void>
 
-/** Parents known to be there, by constraint: asked once a statement. */
-const VERIFIED_MAX = 10_000
 /** Events kept before those that may be checked early are. */
 export const EVENTS_MAX = 1024
 /** Events kept behind a child without a parent, which a later row's trigger or function may yet insert. */
@@ -71,7 +70,7 @@ export class ForeignQueue implements Part {
   readonly #x: Execution
   #env: CompileEnv
   readonly #tables = new Map<Oid, TableRun>()
-  #verified: Map<ForeignKey, Set<Key>> | undefined
+  #verified: Verified | undefined
   /** By table: the triggers above it that have transition tables, and how its rows become theirs. */
   #gatherers: Map<Oid, { readonly triggers: TriggerRun; readonly place: Destination }[]> | undefined
   /** Whose transition tables get the rows: the table first asked for, then that of each foreign key's action in turn. */
@@ -254,7 +253,7 @@ export class ForeignQueue implements Part {
         constraint,
         table: writer.table.oid,
         lookUp: { of: 'parent', fk, values },
-        run: (x) => deferredChild(x, fk, key, values),
+        run: (x, verified) => deferredChild(x, fk, key, values, verified),
       })
     else this.#events.push({ kind: 'child', fk, key, values })
   }
@@ -293,6 +292,7 @@ export class ForeignQueue implements Part {
         expectLookUps(this.#x, events, at, (each) => (isDue(each) ? lookUpOf(each) : undefined))
         if (isDue(event)) yield* this.#work(event)
         else this.#events.push(event)
+        if (this.#x.sliceOver()) yield SLICE_OVER
       }
     } catch (error) {
       if (!(error instanceof SqlError && error.code === '23503') || events.length - at >= POSTPONED_MAX) throw error
@@ -357,11 +357,8 @@ export class ForeignQueue implements Part {
         const fk = yield* lockParentTables(x, event.fk, event.values)
         if (fk === undefined) return
         const values = fk.relabelled(event.fk, event.values)
-        this.#verified ??= new Map()
-        let verified = this.#verified.get(fk)
-        if (verified === undefined || verified.size >= VERIFIED_MAX) this.#verified.set(fk, (verified = new Set()))
         try {
-          yield* childCheck(x, fk, values, verified)
+          yield* childCheck(x, fk, values, (this.#verified ??= new Map()))
         } catch (error) {
           if (!(error instanceof SqlError && error.code === '23503' && isSuperseded(x, fk, event.key, values)))
             throw error
