@@ -801,7 +801,7 @@ export class Node implements Cluster {
     clearInterval(this.#looking)
     // Nobody drops a silent replica any more, so a commit would wait for it for ever. Its client hears that the outcome is unknown.
     const watching = setInterval(() => {
-      if (this.#group.heldUpMs > Math.max(graceMs, LOOK_MS)) this.#roster.closeGroups()
+      if (this.#roster.hasGroup && this.#group.heldUpMs > Math.max(graceMs, LOOK_MS)) this.#roster.closeGroups()
     }, LOOK_MS / 4).unref()
     await this.#serving.settled
     await this.#recovery.reported

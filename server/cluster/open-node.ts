@@ -97,16 +97,23 @@ export async function openClusterNode(options: NodeOptions): Promise<Node> {
   }
   if (isCopy) options.takeCopiedSettings()
   const engine = options.openEngine()
-  if (joined?.system !== undefined) {
-    await (await loadRangeGroups()).beginWithSystem(engine, joined.system)
-    await rm(join(folder, UNFINISHED))
-    await syncPath(folder)
-    options.log.info('this node begins with range 1, and copies the others as it is given them')
+  let node: Node | undefined
+  try {
+    if (joined?.system !== undefined) {
+      await (await loadRangeGroups()).beginWithSystem(engine, joined.system)
+      await rm(join(folder, UNFINISHED))
+      await syncPath(folder)
+      options.log.info('this node begins with range 1, and copies the others as it is given them')
+    }
+    identity ??= firstIdentity(name)
+    node = new Node(options, identity, engine)
+    await node.start(isNew, isCopy, joined?.snapshot)
+    return node
+  } catch (error) {
+    // A server ends now. A program may try again, and would find the store taken.
+    if (options.isProgram) await (node === undefined ? engine.close() : node.close(0))
+    throw error
   }
-  identity ??= firstIdentity(name)
-  const node = new Node(options, identity, engine)
-  await node.start(isNew, isCopy, joined?.snapshot)
-  return node
 }
 
 /** A change of the primary breaks a copy off: the next one gives the rest. */

@@ -3,6 +3,7 @@
 import { execFile, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
@@ -189,6 +190,18 @@ test.each([
   const { rows } = await other.query('SELECT n FROM t ORDER BY n')
   other.release()
   expect(rows.map(({ n }) => n)).toEqual(answered)
+})
+
+test("a node's folder opens after an attempt that has failed", async () => {
+  const folder = temporaryFolder()
+  const server = await startAlopex({ folder, args: ['--mode', 'primary'] })
+  await server.stop()
+  const { port } = JSON.parse(readFileSync(join(folder, 'node.json'), 'utf8'))
+  const other = createServer().listen(port, '127.0.0.1')
+  await once(other, 'listening')
+  await expect(Database.open(folder)).rejects.toThrow('could not listen')
+  await other[Symbol.asyncDispose]()
+  expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
 })
 
 test('vectors as Float32Array', async () => {

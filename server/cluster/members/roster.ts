@@ -77,8 +77,13 @@ export class Roster {
     this.#mesh = mesh
   }
 
+  /** Not where its start has failed early. */
+  get hasGroup(): boolean {
+    return this.group !== undefined
+  }
+
   closeGroups(): void {
-    this.group.close()
+    if (this.hasGroup) this.group.close()
     this.ranges?.close()
   }
 
