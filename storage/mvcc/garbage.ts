@@ -5,8 +5,8 @@
  *
  *     k @ 9   k @ 4   k @ 2        oldest snapshot 5: k@2 goes          oldest snapshot 9: k@4 and k@2 go
  */
-import type { Batch, Engine, Scanner } from '../engine/engine.ts'
-import { isSameKey, nextRow, rowKey, rowsOf, rowTimestamp, valueBytes } from '../engine/page.ts'
+import type { Batch, Engine, Page, Scanner } from '../engine/engine.ts'
+import { isSameKey, nextRow, rowKey, rowTimestamp, valueBytes } from '../engine/page.ts'
 import { type Key, type Timestamp, timestamp } from '../keys/brand.ts'
 import { type KeySpan, prefixSpan, successor } from '../keys/map.ts'
 
@@ -90,12 +90,11 @@ function historiesOf(engine: Engine, due: readonly Superseded[]): ReadonlyMap<Ke
     next++
     const scanner = engine.scan({ ...span, at, versions: true, itinerary })
     try {
-      const page = scanner.next(HISTORY_ROWS)
-      const history = (page === undefined ? [] : rowsOf(page)).map((row) => ({
-        at: row.timestamp,
-        isDeletion: row.value.length === 0,
-      }))
-      if (page === undefined || scanner.next(1) === undefined) histories.set(span.from, history)
+      const history: History[number][] = []
+      for (let page: Page | undefined; history.length < HISTORY_ROWS && (page = scanner.next(HISTORY_ROWS));)
+        for (let o = 0; o < page.bytes; o = nextRow(page.buffer, o))
+          history.push({ at: rowTimestamp(page.buffer, o), isDeletion: valueBytes(page.buffer, o) === 0 })
+      if (history.length < HISTORY_ROWS) histories.set(span.from, history)
     } finally {
       scanner.close()
     }

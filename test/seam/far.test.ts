@@ -212,32 +212,65 @@ describe('rows on other nodes', () => {
     }
   })
 
-  const scattered = (count: number) => Array.from({ length: count }, (_, n) => (n * 131) % ROWS)
+  /** One range of 20,000 rows, and lists of them; `commit` ends what was fetched. */
+  async function longRange() {
+    const { far, holders, whereabouts, reads } = await cluster([], [0, 1, 2])
+    const keyAt = (n: number) => key(`${rowKey(50)}.${String(n).padStart(5, '0')}`)
+    const batch = far.createBatch()
+    for (let n = 0; n < 20_000; n++) batch.put(keyAt(n), AT, Buffer.from(`${n}`))
+    await holders[1]!.engine.write(batch, 'buffered')
+    let index = 5
+    return {
+      far,
+      reads,
+      expectAll: (numbers: readonly number[]) => far.expect!(numbers.map((n) => prefixSpan(keyAt(n)))),
+      read: (n: number) => expect(far.get(keyAt(n), AT)?.buffer.toString()).toBe(`${n}`),
+      commit() {
+        holders[1]!.whereabouts.setApplied(rangeId(2), ++index)
+        whereabouts.setNeeded(rangeId(2), index)
+      },
+      furtherSpans: () => reads.map((read) => (read as ScanRead).further?.spans.length ?? 0),
+    }
+  }
+  const SCATTERED = Array.from({ length: 500 }, (_, n) => (n * 7919) % 20_000)
 
-  test('scattered keys that were expected come together, and only when one is read', async () => {
-    const { far, holders, reads } = await cluster([1], [0, 1, 2])
-    far.expect!(scattered(150).map((n) => prefixSpan(rowKey(n))))
+  test('scattered keys that were expected come together, and later reads of them by themselves', async () => {
+    const { reads, expectAll, read, commit, furtherSpans } = await longRange()
+    expectAll(SCATTERED)
     expect(reads).toEqual([])
-    for (const n of scattered(150)) expect(textAt(far, n, 35)).toBe(textAt(holders[1]!.engine, n, 35))
-    expect(reads).toHaveLength(2)
+    for (const n of SCATTERED) read(n)
+    expect(reads.splice(0).length).toBeLessThan(18)
+    for (const n of SCATTERED.slice(0, 20)) {
+      commit()
+      read(n)
+    }
+    expect(furtherSpans()).toEqual(Array(20).fill(0))
+  })
+
+  test('neighbours are still fetched in stretches, in whatever order', async () => {
+    const { reads, expectAll, read } = await longRange()
+    for (let from = 0; from < 20_000; from += 1000) {
+      const numbers = Array.from({ length: 1000 }, (_, n) => Math.min(19_999, from + n + ((n * 7) % 5)))
+      expectAll(numbers)
+      for (const n of numbers) read(n)
+    }
+    expect(reads.length).toBeLessThan(100)
   })
 
   test('few come along while commits keep ending what was fetched', async () => {
-    const { far, holders, whereabouts, reads } = await cluster([], [0, 1, 2])
-    const numbers = scattered(ROWS).filter((n) => n < 100)
-    far.expect!(numbers.map((n) => prefixSpan(rowKey(n))))
-    for (const [i, n] of numbers.slice(0, 4).entries()) {
-      holders[1]!.whereabouts.setApplied(rangeId(2), 6 + i)
-      whereabouts.setNeeded(rangeId(2), 6 + i)
-      textAt(far, n, 35)
+    const { expectAll, read, commit, furtherSpans } = await longRange()
+    expectAll(SCATTERED)
+    for (const n of SCATTERED.slice(0, 11)) {
+      commit()
+      read(n)
     }
-    expect(reads.map((read) => (read as ScanRead).further!.spans.length)).toEqual([63, 3, 3, 3])
+    expect(furtherSpans().slice(7)).toEqual([63, 3, 3, 3])
   })
 
   test('whatever was expected, reads give what the holder has, also between commits and from an earlier release', async () => {
     const span = fc.record({ n: fc.nat(ROWS + 20), length: fc.constantFrom(1, 1, 3, 120) })
     const step = fc.record({ span: fc.nat(), at: fc.constantFrom(15, 25, 35, 99), write: fc.nat(5) })
-    const spans = fc.array(span, { minLength: 8, maxLength: 40 })
+    const spans = fc.array(span, { minLength: 25, maxLength: 40 })
     const property = fc.property(
       spans,
       fc.array(step, { minLength: 30 }),
@@ -251,8 +284,10 @@ describe('rows on other nodes', () => {
         const far = withFarRanges(holders[0]!.engine, { whereabouts, ask, clock: systemClock })
         const expected = given.map(({ n, length }) => ({ from: rowKey(n), to: rowKey(n + length) }))
         far.expect!(expected)
-        for (const [i, { span, at, write }] of steps.entries()) {
-          const { n } = given[span % given.length]!
+        // A list is read forwards, and begins with single reads.
+        const places = steps.map(({ span }) => span % given.length).sort((a, b) => a - b)
+        for (const [i, { at, write }] of steps.entries()) {
+          const { n } = given[places[i]!]!
           if (write < 2) {
             const batch = engine.createBatch()
             if (write === 0) batch.remove(rowKey(n), timestamp(40 + i))
@@ -262,7 +297,7 @@ describe('rows on other nodes', () => {
             there.setApplied(id, 6 + i)
             whereabouts.setNeeded(id, 6 + i)
           }
-          const read = { ...expected[span % given.length]!, at: timestamp(at) }
+          const read = { ...expected[places[i]!]!, at: timestamp(at) }
           if (i % 2 === 0) expect(scanned(far, read)).toEqual(scanned(engine, read))
           expect(textAt(far, n, at)).toBe(textAt(engine, n, at))
           expect(far.newest(rowKey(n))).toEqual(engine.newest(rowKey(n)))

@@ -18,7 +18,7 @@ type NestedLoop = Extract<Plan, { kind: 'nested-loop' }>
 export type ExpectPartners = (x: Execution, outer: RowBatch) => void
 
 /** Fewer gain nothing. */
-const ROWS_MIN = 5
+const ROWS_MIN = 10
 
 export function partnersExpecter(plan: NestedLoop, env: CompileEnv): ExpectPartners | undefined {
   let scan = plan.inner

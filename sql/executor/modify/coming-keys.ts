@@ -6,9 +6,9 @@
 import type { Key, Oid } from '../../../storage/keys/brand.ts'
 import { type KeySpan, prefixSpan } from '../../../storage/keys/map.ts'
 import { pointWriter } from '../../access/keys.ts'
-import { indexLine } from '../../catalog/partitions/partitions.ts'
+import { indexLine, partitionsBelow } from '../../catalog/partitions/partitions.ts'
 import type { Row } from '../../types/value.ts'
-import type { Execution, RowBatch } from '../operator.ts'
+import type { Execution, MutableRow, RowBatch } from '../operator.ts'
 import { keysIn } from '../scan/index-pages.ts'
 import { CHILDREN_AT_FIRST, childSpans, parentPlace } from './foreign-checks.ts'
 import { type ForeignKey, pick } from './foreign-key.ts'
@@ -23,43 +23,60 @@ export interface LookUp {
 }
 
 /** Fewer gain nothing. */
-const ROWS_MIN = 5
+const ROWS_MIN = 10
 /** So many look-ups are told of at a time. */
-const LOOK_UPS_AT_ONCE = 256
+const LOOK_UPS_AT_ONCE = 512
 
 /** `arbiters`: of DO UPDATE, which reads the rows that have the same values in these indexes. */
 export function expectNewRows(x: Execution, run: TableRun, rows: RowBatch, arbiters: readonly Oid[] = []): void {
   if (rows.length < ROWS_MIN || !x.txn.hasFarRows()) return
-  const keys: Key[][] = []
-  const entries: Key[] = []
-  for (const [writer, own] of byTable(run, rows)) {
-    const isGiven = (at: number): boolean => !writer.generated.some(({ position }) => position === at)
-    const plain = writer.indexes.filter(({ meets, source, predicate }) => meets && !source && !predicate)
-    for (const [place, index] of (writer.primary === undefined ? plain : [writer.primary, ...plain]).entries()) {
-      if (!index.positions.every(isGiven)) continue
-      const write = pointWriter(index.space)
-      const written = own.flatMap((row) => write(pick(row, index.positions)) ?? [])
-      keys[place] = [...(keys[place] ?? []), ...written]
-      const isArbiter = indexLine(writer.env.catalog, index.relation.oid).some((oid) => arbiters.includes(oid))
-      if (isArbiter && index !== writer.primary) entries.push(...written)
+  const tableOf = tableFinder(run)
+  const indexes = new Map<TableWriter, readonly UniqueIndex[]>()
+  /** For the first index of each table, the second … */
+  const keys: KeySpan[][] = []
+  const entries: KeySpan[] = []
+  for (const given of rows) {
+    const [writer, row] = tableOf(given) ?? []
+    if (writer === undefined) continue
+    for (const [place, index] of indexes.getOrInsertComputed(writer, () => uniqueIndexes(writer, arbiters)).entries()) {
+      const key = index.keyOf(row!)
+      if (key === undefined) continue
+      keys[place] ??= []
+      keys[place].push(prefixSpan(key))
+      if (index.namesRow) entries.push(prefixSpan(key))
     }
   }
-  for (const ofIndex of Object.values(keys)) x.txn.expect(ofIndex.map(prefixSpan))
-  x.txn.expect(
-    entries.flatMap((entry) => {
-      const found = x.txn.getSeen(entry)
-      return found === undefined ? [] : prefixSpan(found.buffer.latin1Slice(found.start, found.end) as Key)
-    }),
-  )
+  expectNamed(x, entries)
+  for (const ofIndex of Object.values(keys)) x.txn.expect(ofIndex)
 }
 
-function byTable({ writer, router }: TableRun, rows: RowBatch): Iterable<readonly [TableWriter, readonly Row[]]> {
-  if (router === undefined) return [[writer, rows]]
-  // With a unique key, no level is partitioned by an expression.
-  if (!writer.table.constraints.some(({ type }) => type === 'p' || type === 'u')) return []
-  return Array.from(Map.groupBy(rows, (row) => router.look(row))).flatMap(([place, own]) =>
-    place === undefined ? [] : [[tableWriter(place.table, writer.env), own.map((row) => place.inside(row))] as const],
+interface UniqueIndex {
+  keyOf(row: Row): Key | undefined
+  /** The row that has the entry will be read too. */
+  readonly namesRow: boolean
+}
+
+function uniqueIndexes({ primary, indexes, generated, env }: TableWriter, arbiters: readonly Oid[]): UniqueIndex[] {
+  const plain = indexes.filter(({ meets, source, predicate }) => meets && !source && !predicate)
+  return (primary === undefined ? plain : [primary, ...plain])
+    .filter(({ positions }) => !generated.some(({ position }) => positions.includes(position)))
+    .map((index) => {
+      const write = pointWriter(index.space)
+      const isArbiter = indexLine(env.catalog, index.relation.oid).some((oid) => arbiters.includes(oid))
+      return { keyOf: (row) => write(pick(row, index.positions)), namesRow: isArbiter && index !== primary }
+    })
+}
+
+/** The table that a row will go to, and the row as that has it. */
+function tableFinder({ writer, router }: TableRun): (row: MutableRow) => readonly [TableWriter, Row] | undefined {
+  if (router === undefined) return (row) => [writer, row]
+  const isComputed = [writer.table, ...partitionsBelow(writer.env.catalog, writer.table)].some(({ partitioning }) =>
+    partitioning?.keys.some(({ expression }) => expression !== undefined),
   )
+  return (row) => {
+    const place = isComputed ? undefined : router.look(row)
+    return place && [tableWriter(place.table, writer.env), place.inside(row)]
+  }
 }
 
 /** Before each of a list's checks. */
@@ -71,24 +88,28 @@ export function expectLookUps<T>(
 ): void {
   if (at % LOOK_UPS_AT_ONCE !== 0 || checks.length - at < ROWS_MIN || !x.txn.hasFarRows()) return
   const coming = checks.slice(at, at + LOOK_UPS_AT_ONCE).flatMap((check) => lookUpOf(check) ?? [])
-  const entries: KeySpan[] = []
-  x.txn.expect(
-    coming.flatMap(({ of, fk, values }) => {
-      if (of === 'parent') return parentSpan(x, fk, values)
-      // Each parent would be looked for in all partitions.
-      const path = fk.childTable.partitioning === undefined ? fk.childPath : undefined
-      const spans = path === undefined ? [] : childSpans(path, values)
-      if (path?.clustered === false) entries.push(...spans)
-      return spans
-    }),
-  )
-  x.txn.expect(entries.flatMap((span) => firstRowsNamedIn(x, span)))
+  for (const [fk, own] of Map.groupBy(coming, (each) => each.fk)) {
+    x.txn.expect(own.flatMap(({ of, values }) => (of === 'parent' ? parentSpan(x, fk, values) : [])))
+    const parents = own.filter(({ of }) => of === 'children')
+    // Each parent would be looked for in all partitions.
+    const path = parents.length > 0 && fk.childTable.partitioning === undefined ? fk.childPath : undefined
+    if (path === undefined) continue
+    const spans = parents.flatMap(({ values }) => childSpans(path, values))
+    if (!path.clustered) expectNamed(x, spans)
+    x.txn.expect(spans)
+  }
 }
 
 function parentSpan(x: Execution, fk: ForeignKey, values: Row): KeySpan[] {
   const path = fk.sameTypes && !values.includes(null) ? parentPlace(x, fk, values)?.path : undefined
   const key = path && pointWriter(path.space)(pick(values, path.order))
   return key === undefined ? [] : [prefixSpan(key)]
+}
+
+/** The rows behind entries. These are read now, so whoever reads them again has to expect them again. */
+function expectNamed(x: Execution, entries: readonly KeySpan[]): void {
+  x.txn.expect(entries)
+  x.txn.expect(entries.flatMap((span) => firstRowsNamedIn(x, span)))
 }
 
 function firstRowsNamedIn({ txn }: Execution, span: KeySpan): KeySpan[] {

@@ -18,7 +18,7 @@ import { readDirectory, readStamp } from '../directory.ts'
 import { NEVER, type Route, type Whereabouts } from '../whereabouts.ts'
 import { Expected } from './expected.ts'
 import { Foresight, ROWS_FOR_A_SPAN } from './foresight.ts'
-import { KeptRange, SINGLES } from './kept.ts'
+import { KeptRange, SINGLES, type Wanted } from './kept.ts'
 import {
   type Answer,
   type Answers,
@@ -27,7 +27,6 @@ import {
   answerRead,
   asBuffer,
   type KeysPart,
-  keyBehind,
   NEWEST,
   type Newest,
   type Read,
@@ -118,10 +117,9 @@ class FarEngine implements Engine, ScanHost {
     const kept = this.#keptOf(route)
     const known = kept.find(key, at) ?? (this.#fetchExpected(kept, route, key) ? kept.find(key, at) : undefined)
     if (known !== undefined) return known
-    const rows = kept.wantedRows(key)
-    if (rows !== undefined) {
-      const reverse = kept.descendsTo(key)
-      this.#fetchStretch(kept, reverse ? { ...route, to: keyBehind(key) } : { ...route, from: key }, rows, reverse)
+    const wanted = kept.wantedAround(key, route)
+    if (wanted !== undefined) {
+      this.#fetchStretch(kept, route, wanted)
       return kept.find(key, at)
     }
     const answer = this.#wait(route, this.#begin({ kind: 'key', route, key, at })) as Answers['key'] | undefined
@@ -139,7 +137,7 @@ class FarEngine implements Engine, ScanHost {
     if (whole?.id === route.id && kept.isOf(whole)) {
       if (!kept.hasSpan(route)) this.#fetchExpected(kept, whole, route.from)
       const rows = kept.wantedRowsFor(route)
-      if (rows !== undefined) this.#fetchStretch(kept, { ...whole, from: route.from }, rows)
+      if (rows !== undefined) this.#fetchStretch(kept, whole, { from: route.from, to: whole.to, rows, reverse: false })
     }
     const known = kept.findSpan(route, manner)
     if (known !== undefined) return known
@@ -160,15 +158,14 @@ class FarEngine implements Engine, ScanHost {
   }
 
   expect(spans: readonly KeySpan[]): void {
-    const apart = spans.filter(({ from }) => !this.whereabouts.isHere(from))
-    if (apart.length > SINGLES) this.#expected.add(apart)
+    this.#expected.add(spans.filter(({ from }) => !this.whereabouts.isHere(from)))
   }
 
   /** True: what begins with the key was expected, and has been asked for. */
   #fetchExpected(kept: KeptRange, range: Route, key: Key): boolean {
     if (kept.hasExpected(key)) return false
     const spans = this.#expected.from(key, range)
-    if (spans.length === 0) return false
+    if (spans.length < 2) return false
     const read: Read = {
       kind: 'scan',
       route: { ...range, ...spans[0]! },
@@ -178,15 +175,24 @@ class FarEngine implements Engine, ScanHost {
       further: { route: range, spans: spans.slice(1) },
     }
     const answer = this.#wait(range, this.#begin(read)) as Answers['scan'] | undefined
-    if (answer !== undefined) this.#keep(kept, () => kept.addExpected(spans, answer))
+    if (answer === undefined) return false
+    if ((answer.further?.sizes.length ?? 0) === 0) this.#expected.giveUp()
+    this.#keep(kept, () => kept.addExpected(spans, answer))
     return true
   }
 
-  #fetchStretch(kept: KeptRange, route: Route, rows: number, reverse = false): void {
-    const manner = { at: NEWEST, tombstones: true, reverse }
-    const read: Read = { kind: 'scan', route, manner, after: undefined, rows }
+  #fetchStretch(kept: KeptRange, range: Route, wanted: Wanted): void {
+    const { from, to, rows, reverse } = wanted
+    const route = { ...range, from, to }
+    const read: Read = {
+      kind: 'scan',
+      route,
+      manner: { at: NEWEST, tombstones: true, reverse },
+      after: undefined,
+      rows,
+    }
     const stretch = this.#wait(route, this.#begin(read)) as Answers['scan'] | undefined
-    if (stretch !== undefined) this.#keep(kept, () => kept.addStretch(route, rows, stretch, reverse))
+    if (stretch !== undefined) this.#keep(kept, () => kept.addStretch(wanted, stretch))
   }
 
   #keep(kept: KeptRange, add: () => void): void {

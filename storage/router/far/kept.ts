@@ -31,6 +31,11 @@ interface Stretch extends KeySpan {
   readonly places: readonly number[]
 }
 
+export interface Wanted extends KeySpan {
+  readonly rows: number
+  readonly reverse: boolean
+}
+
 export class KeptRange {
   /** Since it was made; what has gone is not taken off. */
   bytes = 0
@@ -68,16 +73,18 @@ export class KeptRange {
     return answer
   }
 
-  /** For a key that `find` has no answer to: of how many rows from there on to fetch the newest versions. Undefined: none. */
-  wantedRows(key: Key): number | undefined {
-    return this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined ? undefined : this.#nextRows
-  }
-
-  /** Told of each key that a stretch is fetched for. True: keys come in descending order, and it is to end with this one. */
-  descendsTo(key: Key): boolean {
+  /** For a key that `find` has no answer to: of which rows around it to fetch the newest versions. Undefined: none. */
+  wantedAround(key: Key, range: KeySpan): Wanted | undefined {
+    if (this.#singles.size < SINGLES || this.#stretchOf(key) !== undefined) return undefined
     this.#descents = this.#missed !== undefined && key < this.#missed ? this.#descents + 1 : 0
     this.#missed = key
-    return this.#descents >= DESCENTS
+    const rows = this.#nextRows
+    if (this.#descents >= DESCENTS) return { from: range.from, to: keyBehind(key), rows, reverse: true }
+    const last = this.#stretches[0]
+    if (last === undefined || key >= last.from || last.from > range.to)
+      return { from: key, to: range.to, rows, reverse: false }
+    // A straggler among keys that ascend says nothing against the last stretch.
+    return { from: key, to: last.from, rows: Math.max(rows, this.#stretchRows), reverse: false }
   }
 
   /** The whole of a forward scan that wants no old versions. */
@@ -95,7 +102,7 @@ export class KeptRange {
     }
   }
 
-  /** As `wantedRows`, for a span that `findSpan` has no answer to. */
+  /** Likewise how many rows, from the start of a span that `findSpan` has no answer to. */
   wantedRowsFor(span: KeySpan): number | undefined {
     return this.#shortScans < SINGLES || this.hasSpan(span) ? undefined : this.#nextRows
   }
@@ -140,11 +147,11 @@ export class KeptRange {
     }
   }
 
-  addStretch(span: KeySpan, wantedRows: number, answer: Answers['scan'], reverse: boolean): void {
-    this.#stretches.unshift(stretchOf(span, answer, reverse))
+  addStretch(wanted: Wanted, answer: Answers['scan']): void {
+    this.#stretches.unshift(stretchOf(wanted, answer, wanted.reverse))
     this.#stretches.splice(STRETCHES_MAX)
     this.bytes += KEY_BYTES + answer.rows.length
-    this.#stretchRows = wantedRows
+    this.#stretchRows = wanted.rows
     this.#hits = 0
   }
 
