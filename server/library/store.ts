@@ -59,6 +59,8 @@ async function openMemory(said: ReadonlyMap<string, string>, log: ReturnType<typ
   return {
     database,
     async close(graceMs) {
+      // As with a folder.
+      log.level = 'silent'
       await database.close(graceMs)
       await kv.close()
       await engine.close()
