@@ -38,7 +38,8 @@ export function expectNewRows(x: Execution, run: TableRun, rows: RowBatch, arbit
   for (const given of rows) {
     const [writer, row] = tableOf(given) ?? []
     if (writer === undefined) continue
-    for (const [place, index] of indexes.getOrInsertComputed(writer, () => uniqueIndexes(writer, arbiters)).entries()) {
+    if (!indexes.has(writer)) indexes.set(writer, uniqueIndexes(writer, arbiters))
+    for (const [place, index] of indexes.get(writer)!.entries()) {
       const key = index.keyOf(row!)
       if (key === undefined) continue
       keys[place] ??= []
@@ -88,7 +89,8 @@ export function expectLookUps<T>(
 ): void {
   if (at % LOOK_UPS_AT_ONCE !== 0 || checks.length - at < ROWS_MIN || !x.txn.hasFarRows()) return
   const coming = checks.slice(at, at + LOOK_UPS_AT_ONCE).flatMap((check) => lookUpOf(check) ?? [])
-  for (const [fk, own] of Map.groupBy(coming, (each) => each.fk)) {
+  for (const fk of new Set(coming.map((each) => each.fk))) {
+    const own = coming.filter((each) => each.fk === fk)
     x.txn.expect(own.flatMap(({ of, values }) => (of === 'parent' ? parentSpan(x, fk, values) : [])))
     const parents = own.filter(({ of }) => of === 'children')
     // Each parent would be looked for in all partitions.
