@@ -75,17 +75,22 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
   const identity = readIdentity(resolve(config.data))
   steering.name = identity?.name
   let members: readonly Contact[] = identity?.apart?.members ?? []
-  if (identity?.apart !== undefined) await (await steering.helm()).resume(identity)
-  else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
+  if (identity?.apart !== undefined) {
+    try {
+      await (await steering.helm()).resume(identity)
+    } catch (error) {
+      // A program may try again, and would find the store taken.
+      if (config.isProgram === true && steering.isOpen) await steering.close(0)
+      throw error
+    }
+  } else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
     const node = await openMember(config, log, configuration, steering)
     steering.shape = shapeOf(node)
     members = node.contacts
     if (node.agreement.apart !== undefined) (await steering.helm()).part(node.agreement.apart)
   } else steering.shape = await steering.options.openAlone()
   if (identity === undefined && switchboard.trustedTables('alopex_sync', 'apart').length > 0)
-    await (await steering.helm())
-      .leavePeers()
-      .catch((error: unknown) => steering.close(0).then(() => Promise.reject(error)))
+    await (await steering.helm()).leavePeers()
   if (identity !== undefined && config.primary !== undefined)
     void warnOfStrangePrimary(steering.options.nodeOptions(), identity, members)
   steering.onTls = () => configuration.reload()

@@ -20,6 +20,7 @@ import { Config, Database } from '../../server/library/alopex.ts'
 import { takeOver } from '../../server/listening/visitors.ts'
 import { createLog } from '../../server/monitoring/log.ts'
 import { autoThreads } from '../../server/threads/cores.ts'
+import { following, nodeStarter } from '../support/cluster.ts'
 import { sql } from '../support/doors.ts'
 import { startAlopex } from '../support/server.ts'
 
@@ -192,14 +193,18 @@ test.each([
   expect(rows.map(({ n }) => n)).toEqual(answered)
 })
 
-test("a node's folder opens after an attempt that has failed", async () => {
+test.each(['cp', 'ap'])("a node's folder opens after an attempt that has failed: %s", async (consistency) => {
   const folder = temporaryFolder()
-  const server = await startAlopex({ folder, args: ['--mode', 'primary'] })
+  const server = await startAlopex({ folder, args: ['--mode', 'primary', '--consistency', consistency] })
+  if (consistency === 'ap') await nodeStarter()('b', '--mode', 'replica', ...following(server))
+  const identity = () => JSON.parse(readFileSync(join(folder, 'node.json'), 'utf8'))
+  await expect.poll(() => identity().apart !== undefined).toBe(consistency === 'ap')
+  await expect.poll(() => sql(server, 'SELECT 1').catch(() => undefined)).toEqual([[1]])
   await server.stop()
-  const { port } = JSON.parse(readFileSync(join(folder, 'node.json'), 'utf8'))
+  const { port } = identity()
   const other = createServer().listen(port, '127.0.0.1')
   await once(other, 'listening')
-  await expect(Database.open(folder)).rejects.toThrow('could not listen')
+  await expect(Database.open(folder)).rejects.toThrow(/could not listen|already in use/)
   await other[Symbol.asyncDispose]()
   expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
 })
