@@ -38,10 +38,12 @@ export function setOthersLogsAside(folder: string): void {
   }
 }
 
-function setAside(path: string): void {
+/** Gives its new path. */
+export function setAside(path: string): string {
   let aside = `${path}.aside`
   for (let n = 2; existsSync(aside); n++) aside = `${path}.aside-${n}`
   renameSync(path, aside)
+  return aside
 }
 
 /** Whether it holds text, perhaps behind the zeros that logrotate's copytruncate leaves, or is about to. Far ahead, whatever is no record. */

@@ -118,9 +118,10 @@ interface NativeEngine {
   blocks(): BlockCounts
   property(family: number, name: string): string | undefined
   write(batch: Buffer, bytes: number, flags: number, refusals: number): boolean
-  /** These two are not in an addon that was compiled before there were such ways. */
+  /** These three are not in an addon that was compiled before there were such ways. */
   writeAtOnce?(batch: Buffer, bytes: number): boolean
   writeHere?(): boolean
+  isInPlace?(): boolean
   wake(): void
   checkpoint(path: string): Promise<void>
   flush(): Promise<void>
@@ -210,6 +211,8 @@ function engineError(error: unknown, path: string): Error {
 export interface RocksEngine extends Engine {
   /** RocksDB's own properties, for metrics and tools, e.g. `rocksdb.levelstats`. */
   property(family: ColumnFamily, name: string): string | undefined
+  /** False: its path leads to another folder by now, or to none. It makes no files then, so the next flush ends all writing. */
+  isInPlace(): boolean
 }
 
 /** Opens the store in a folder, made when it is missing. Throws EngineError. Threads that open one path share it. */
@@ -619,6 +622,11 @@ class Rocks implements RocksEngine {
   property(family: ColumnFamily, name: string): string | undefined {
     if (this.#closed) throw closed()
     return this.#native.property(familyNumber(family), name)
+  }
+
+  isInPlace(): boolean {
+    if (this.#closed) throw closed()
+    return this.#native.isInPlace?.() ?? true
   }
 
   close(): Promise<void> {

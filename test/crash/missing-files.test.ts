@@ -1,7 +1,7 @@
 /** Files that somebody takes out of a data folder. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, test } from 'vitest'
+import { expect, onTestFinished, test } from 'vitest'
 import { isLogFile } from '../../storage/engine/missing-files.ts'
 import { ask, LIMIT_MS, nodeStarter, until } from '../support/cluster.ts'
 
@@ -110,3 +110,52 @@ test.each([
   await expect(server.start()).rejects.toThrow(cause)
   expect(readdirSync(server.folder)).toEqual(entries)
 })
+
+const WAYS_TO_REPLACE: Record<string, (folder: string) => void> = {
+  'whose name it has': (folder) => {
+    renameSync(folder, `${folder}.old`)
+    renameSync(`${folder}.copy`, folder)
+  },
+  'whose files were there': (folder) => {
+    mkdirSync(`${folder}.old`)
+    for (const name of readdirSync(folder)) renameSync(join(folder, name), join(`${folder}.old`, name))
+    for (const name of readdirSync(`${folder}.copy`)) renameSync(join(`${folder}.copy`, name), join(folder, name))
+  },
+}
+
+test.each(Object.keys(WAYS_TO_REPLACE))(
+  'a store is not touched by a running server %s',
+  { timeout: LIMIT_MS },
+  async (way) => {
+    const server = await nodeStarter()('only')
+    const { folder } = server
+    onTestFinished(() => {
+      for (const end of ['old', 'copy', 'was']) rmSync(`${folder}.${end}`, { recursive: true, force: true })
+    })
+    await ask(server, 'create table t as select 0')
+    await server.stop()
+    cpSync(folder, `${folder}.copy`, { recursive: true })
+    const files = readdirSync(folder)
+    await server.start()
+    await ask(server, 'insert into t values (1)')
+    WAYS_TO_REPLACE[way]!(folder)
+    let acknowledged = 2
+    const write = () =>
+      ask(server, 'insert into t values (1)').then(
+        () => void acknowledged++,
+        ({ code }) => code,
+      )
+    await expect.poll(write, { timeout: LIMIT_MS / 10 }).toBe('58030')
+    expect(server.said).toContain('was moved, deleted or replaced')
+    await server.stop()
+    expect(readdirSync(folder)).toEqual(files)
+
+    await server.start()
+    expect(await ask(server, 'table t')).toEqual([[0]])
+    await server.stop()
+    renameSync(folder, `${folder}.was`)
+    renameSync(`${folder}.old`, folder)
+    await server.start()
+    expect(await ask(server, 'select count(*)::int from t')).toEqual([[acknowledged]])
+  },
+)

@@ -587,6 +587,12 @@ napi_value WritingProgress(napi_env env, napi_callback_info info) {
   return progress;
 }
 
+napi_value IsInPlace(napi_env env, napi_callback_info info) {
+  napi_value answer;
+  napi_get_boolean(env, HandleOf(env, info)->store->InPlace().ok(), &answer);
+  return answer;
+}
+
 napi_value EndRewriting(napi_env env, napi_callback_info info) {
   HandleOf(env, info)->store->EndRewriting();
   return nullptr;
@@ -730,7 +736,7 @@ constexpr Function kFunctions[] = {
     {"wake", WakeWriter}, {"checkpoint", Checkpoint}, {"flush", Flush},
     {"compact", Compact}, {"rewrite", Rewrite}, {"discard", Discard}, {"endRewriting", EndRewriting}, {"resume", Resume},
     {"load", LoadTask}, {"loadEnd", LoadEnd}, {"unload", Unload},
-    {"writingProgress", WritingProgress}, {"close", Close},
+    {"writingProgress", WritingProgress}, {"isInPlace", IsInPlace}, {"close", Close},
 };
 
 // The store is opened by another thread while this one calls `meanwhile`. What that throws stays pending.
@@ -761,6 +767,9 @@ napi_value Open(napi_env env, napi_callback_info info) {
   if (has_thrown) return nullptr;
   if (!status.ok()) return Throw(env, status);
   const bool owns = in.Flag(6);
+  if (owns && !store->InPlace().ok()) {
+    return Throw(env, Status::InvalidArgument("this process still has the store open that lay there before: close it first"));
+  }
   if (owns && !store->Own()) return Throw(env, Status::IOError("While lock file", options.path));
 
   auto* h = new Handle;

@@ -6,8 +6,6 @@
 #include <cerrno>
 #include <cstring>
 
-#include "folder.h"
-
 namespace alopex {
 
 using rocksdb::FSWritableFile;
@@ -190,7 +188,7 @@ class Files::Written final : public rocksdb::FSWritableFileWrapper {
       state_->manifest = name_;
       state_->manifest_bytes = size_;
       // CURRENT names a new one only after its first sync.
-      if (syncs_ > 1) NoteSynced(name_, size_);
+      if (syncs_ > 1 && state_->folder->InPlace().ok()) NoteSynced(name_, size_);
     }
     if (status.ok()) return status;
     state_->sync_failed = true;
@@ -216,11 +214,10 @@ void Files::Opened(const std::string& folder) {
 
 IOStatus Files::NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                 std::unique_ptr<FSWritableFile>* file, IODebugContext* debug) {
-  IOStatus status = Passing(FileSystemWrapper::NewWritableFile(name, options, file, debug));
+  const auto make = [&] { return Passing(FileSystemWrapper::NewWritableFile(name, options, file, debug)); };
+  IOStatus status = IfInPlace(make);
   // The folder's entry wants room too.
-  if (status.IsNoSpace() && !IsOutOfDescriptors(status.ToString()) && state_->reserve.Give(0)) {
-    status = Passing(FileSystemWrapper::NewWritableFile(name, options, file, debug));
-  }
+  if (status.IsNoSpace() && !IsOutOfDescriptors(status.ToString()) && state_->reserve.Give(0)) status = make();
   if (!status.ok()) return status;
   *file = std::make_unique<Written>(std::move(*file), state_, name);
   if (EndsWith(name, ".log")) state_->log_failed = false;
@@ -247,15 +244,31 @@ class Files::Sought final : public rocksdb::FSRandomAccessFileWrapper {
 
 IOStatus Files::NewRandomAccessFile(const std::string& name, const rocksdb::FileOptions& options,
                                     std::unique_ptr<rocksdb::FSRandomAccessFile>* file, IODebugContext* debug) {
-  const IOStatus status = Passing(FileSystemWrapper::NewRandomAccessFile(name, options, file, debug));
+  const IOStatus status = IfInPlace([&] { return Passing(FileSystemWrapper::NewRandomAccessFile(name, options, file, debug)); });
   if (status.ok()) *file = std::make_unique<Sought>(std::move(*file));
   return status;
 }
 
 IOStatus Files::LinkFile(const std::string& from, const std::string& to, const IOOptions& options,
                          IODebugContext* debug) {
-  if (link(from.c_str(), to.c_str()) == 0) return IOStatus::OK();
-  return HasNoLinks(errno) ? IOStatus::NotSupported(strerror(errno)) : FileSystemWrapper::LinkFile(from, to, options, debug);
+  return IfInPlace([&] {
+    if (link(from.c_str(), to.c_str()) == 0) return IOStatus::OK();
+    return HasNoLinks(errno) ? IOStatus::NotSupported(strerror(errno)) : FileSystemWrapper::LinkFile(from, to, options, debug);
+  });
+}
+
+IOStatus Files::RenameFile(const std::string& from, const std::string& to, const IOOptions& options,
+                           IODebugContext* debug) {
+  return IfInPlace([&] { return FileSystemWrapper::RenameFile(from, to, options, debug); });
+}
+
+IOStatus Files::DeleteFile(const std::string& name, const IOOptions& options, IODebugContext* debug) {
+  return IfInPlace([&] { return FileSystemWrapper::DeleteFile(name, options, debug); });
+}
+
+IOStatus Files::NewLogger(const std::string& name, const IOOptions& options, std::shared_ptr<rocksdb::Logger>* logger,
+                          IODebugContext* debug) {
+  return IfInPlace([&] { return FileSystemWrapper::NewLogger(name, options, logger, debug); });
 }
 
 }  // namespace alopex

@@ -22,6 +22,7 @@
 #include <string>
 #include <thread>
 
+#include "folder.h"
 #include "reserve.h"
 
 namespace alopex {
@@ -46,7 +47,8 @@ class Seeking {
 
 class Files final : public rocksdb::FileSystemWrapper {
  public:
-  Files() : FileSystemWrapper(rocksdb::FileSystem::Default()) {}
+  // `folder` outlives it.
+  explicit Files(const Folder* folder) : FileSystemWrapper(rocksdb::FileSystem::Default()) { state_->folder = folder; }
 
   // Before each group: a log that fails is cut back to here. One that will be synced starts for the disk as soon as it is written.
   void BeginGroup(bool will_sync) {
@@ -81,9 +83,30 @@ class Files final : public rocksdb::FileSystemWrapper {
                                         rocksdb::IODebugContext* debug) override;
   rocksdb::IOStatus LinkFile(const std::string& from, const std::string& to, const rocksdb::IOOptions& options,
                              rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus RenameFile(const std::string& from, const std::string& to, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus DeleteFile(const std::string& name, const rocksdb::IOOptions& options,
+                               rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus NewLogger(const std::string& name, const rocksdb::IOOptions& options,
+                              std::shared_ptr<rocksdb::Logger>* logger, rocksdb::IODebugContext* debug) override;
+  rocksdb::IOStatus LockFile(const std::string& name, const rocksdb::IOOptions&, rocksdb::FileLock** lock,
+                             rocksdb::IODebugContext*) override {
+    return TakeFileLock(name, lock);
+  }
+  rocksdb::IOStatus UnlockFile(rocksdb::FileLock* lock, const rocksdb::IOOptions&, rocksdb::IODebugContext*) override {
+    ReleaseFileLock(lock);
+    return rocksdb::IOStatus::OK();
+  }
 
  private:
+  template <typename Use>
+  rocksdb::IOStatus IfInPlace(Use use) const {
+    const rocksdb::IOStatus status = state_->folder->InPlace();
+    return status.ok() ? use() : status;
+  }
+
   struct State {
+    const Folder* folder = nullptr;
     std::atomic<uint64_t> group{0};
     std::atomic<uint32_t> progress{0};
     std::atomic<bool> will_sync{false};  // the group that is being written

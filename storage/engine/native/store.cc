@@ -269,7 +269,7 @@ Status Store::OpenDatabase() {
   data_options_ = rocksdb::Options(db, families[kData].options);
 
   mkdir(options_.path.c_str(), 0755);  // RocksDB says what is wrong with it
-  Status status = lock_.Take(options_.path);
+  Status status = folder_.Take(options_.path);
   if (!status.ok()) return status;
   files_->reserve()->Open(options_.path);
   // A whole log opens at once. A log with a bad record opens only when nothing in it says that an fsync covered the
@@ -316,6 +316,7 @@ Status Store::OpenDatabase() {
       seen.max_total_wal_size != kLogBytesMax || seen.max_background_jobs != 2) {
     return Status::InvalidArgument("RocksDB's headers and library do not agree: rebuild the native engine");
   }
+  folder_.HoldIdentity();
   files_->Opened(options_.path);
   CountMemory();
   files_->reserve()->Hold(in_memory_ + kReserve);  // where there is no room, the first write hears of it
@@ -522,7 +523,8 @@ Status Store::Resume(uint32_t refusals_heard) {
 // Live files as hard links, the small ones as copies. Memtables are flushed while no group is written, so that all
 // families end at the same write and no log has to be copied.
 Status Store::Checkpoint(const std::string& to) {
-  Status status = Flush();  // most of the work, with writers running
+  Status status = InPlace();
+  if (status.ok()) status = Flush();  // most of the work, with writers running
   if (!status.ok()) return status;
   Reserve* reserve = files_->reserve();  // for folders, links and small files; copies of data files would drain it
   const std::string parent = to.substr(0, to.rfind('/') + 1);
@@ -549,6 +551,7 @@ Status Store::Checkpoint(const std::string& to) {
     }
   }
   db_->EnableFileDeletions(false);
+  if (status.ok()) status = InPlace();
   return status.ok() ? SyncFolder(to) : status;
 }
 

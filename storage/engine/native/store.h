@@ -63,6 +63,7 @@ class Store {
   Stretches* stretches() const { return stretches_.get(); }
   Gaps* gaps() { return &gaps_; }
   const std::string& path() const { return options_.path; }
+  Status InPlace() const { return folder_.InPlace(); }
 
   // Whether blocks can be added to the cache without driving out others.
   bool CacheHasRoom() const { return cache_->GetUsage() < cache_->GetCapacity() / 10 * 9; }
@@ -125,9 +126,9 @@ class Store {
   void LetOldFilesGo();
 
   OpenOptions options_;
-  FolderLock lock_;
+  Folder folder_;
   std::atomic<bool> is_owned_{false};
-  std::shared_ptr<Files> files_ = std::make_shared<Files>();
+  std::shared_ptr<Files> files_ = std::make_shared<Files>(&folder_);
   std::unique_ptr<rocksdb::Env> env_ = rocksdb::NewCompositeEnv(files_);
   rocksdb::Options data_options_;
   std::shared_ptr<rocksdb::Cache> cache_;
