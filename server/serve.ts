@@ -13,6 +13,7 @@ import { defaultRules, HbaError, type HbaRule, parseHba } from './auth/hba.ts'
 import type { Steering } from './cluster/shapes/steering.ts'
 import { type Config, ConfigError, hostsOf } from './config/config.ts'
 import { ServerConfiguration } from './config/configuration.ts'
+import { realPathOf } from './config/real-path.ts'
 import {
   clientsMax,
   doorSocketsMax,
@@ -95,7 +96,7 @@ export async function serve(config: Config, version: string, open: OpenTopology)
       withTls(next, () => listener.takeKeys(tls ?? topology.tls))
     },
   }
-  runs({ listener, topology, visitors: receiveVisitors(resolve(config.data), topology.database, log) })
+  runs({ listener, topology, visitors: receiveVisitors(realPathOf(config.data), topology.database, log) })
   watchSubscriptions(topology.database, log)
   warn(config, topology.database, hba, around, log)
   process.stdout.on('error', (error) => log.warn(`could not write to standard output: ${error.message}`))

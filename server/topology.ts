@@ -44,6 +44,7 @@ import { checkUnclaimed } from './cluster/store/claim.ts'
 import { leaveStoredLog } from './cluster/store/stored-log.ts'
 import { type Config, ConfigError, hostsOf, isLoopback, StoreLockedError, systemFileOf } from './config/config.ts'
 import type { ServerConfiguration } from './config/configuration.ts'
+import { realPathOf } from './config/real-path.ts'
 import { connectForeign } from './foreign-link.ts'
 import { limitLog } from './limits/log-limit.ts'
 import { memoryLeft } from './limits/memory.ts'
@@ -57,7 +58,8 @@ import { freeCoresMeter } from './threads/cores.ts'
 import { hearThreadsNow, threadsHaveRest } from './threads/reports.ts'
 import { workerThreads } from './threads/workers.ts'
 
-export async function openTopology(config: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+export async function openTopology(said: Config, log: Log, configuration: ServerConfiguration): Promise<Topology> {
+  const config = { ...said, data: realPathOf(said.data) }
   registerForeignTables(connectForeign)
   // It is warmed while the store opens.
   await parserReady
@@ -72,7 +74,7 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
   })
   if (config.threads > 1) useSpareCore(freeCoresMeter(senderIdleMs))
   // A folder remembers its cluster, whatever it is started with.
-  const identity = readIdentity(resolve(config.data))
+  const identity = readIdentity(config.data)
   steering.name = identity?.name
   let members: readonly Contact[] = identity?.apart?.members ?? []
   if (identity?.apart !== undefined) {
@@ -83,7 +85,7 @@ export async function openTopology(config: Config, log: Log, configuration: Serv
       if (config.isProgram === true && steering.isOpen) await steering.close(0)
       throw error
     }
-  } else if (config.mode !== undefined || isClusterFolder(resolve(config.data))) {
+  } else if (config.mode !== undefined || isClusterFolder(config.data)) {
     const node = await openMember(config, log, configuration, steering)
     steering.shape = shapeOf(node)
     members = node.contacts
@@ -184,7 +186,7 @@ const ofReplica = (configuration: ServerConfiguration, cluster: Cluster): Iterab
 })
 
 function openMember(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): Promise<Node> {
-  const path = resolve(config.data)
+  const path = config.data
   const isReplica = config.mode !== undefined && config.mode !== 'primary' && config.mode !== 'cluster'
   if (isReplica && config.primary === undefined && !isClusterFolder(path))
     throw new ConfigError('a new replica wants to know its primary: --primary host:port')
@@ -192,7 +194,7 @@ function openMember(config: Config, log: Log, configuration: ServerConfiguration
 }
 
 function nodeOptions(config: Config, log: Log, configuration: ServerConfiguration, steering: Steering): NodeOptions {
-  const path = resolve(config.data)
+  const path = config.data
   if (config.port === 0) throw new ConfigError('a node of a cluster wants a port that stays: --port')
   const known = config.isProgram === true ? readIdentity(path)?.clientPort : undefined
   const { network, host, port } = placeOf({ ...config, port: known ?? config.port })
@@ -259,7 +261,7 @@ async function openSingleNode(
   configuration: ServerConfiguration,
   steering: Steering,
 ): Promise<Shape> {
-  const path = resolve(config.data)
+  const path = config.data
   let founding: Promise<Node> | undefined
   // A member of a cluster has other nodes to listen to.
   const engine = openStore(path, config, log, () => founding === undefined && isAlone())

@@ -3,8 +3,10 @@
  * the next session opens the store here, or finds who was quicker. A server that asks for the store gets it, between two of the
  * program's transactions.
  */
-import { resolve } from 'node:path'
+import { existsSync } from 'node:fs'
+import { sqlError } from '../../sql/types/error.ts'
 import { StoreLockedError } from '../config/config.ts'
+import { realPathOf } from '../config/real-path.ts'
 import { decline, type Refusal, visit } from '../listening/visitors.ts'
 import type { Topology } from '../serve.ts'
 import type { DatabaseOptions } from './config.ts'
@@ -26,6 +28,7 @@ type WhenIdle = (work: () => Promise<void>) => Promise<Refusal | undefined>
 
 export class Place {
   readonly #options: DatabaseOptions
+  #wasFound = false
   #store: Topology | undefined
   #looking: Promise<Way> | undefined
   #leaving: Promise<void> | undefined
@@ -35,16 +38,21 @@ export class Place {
 
   constructor(options: DatabaseOptions, whenIdle: WhenIdle) {
     // The program may change its directory.
-    this.#options = options.path === MEMORY ? options : { ...options, path: resolve(options.path) }
+    this.#options = options.path === MEMORY ? options : { ...options, path: realPathOf(options.path) }
     this.#whenIdle = whenIdle
   }
 
   /** For each new session. */
   find(): Promise<Way> {
     if (this.#store !== undefined) return Promise.resolve({ store: this.#store })
-    this.#looking ??= this.#look().finally(() => {
-      this.#looking = undefined
-    })
+    this.#looking ??= this.#look()
+      .then((way) => {
+        this.#wasFound = true
+        return way
+      })
+      .finally(() => {
+        this.#looking = undefined
+      })
     return this.#looking
   }
 
@@ -56,6 +64,9 @@ export class Place {
     }
     for (const end = performance.now() + PATIENCE_MS; ;) {
       if (this.#isClosed) throw new Error('the database is closed')
+      // A new store would be begun there.
+      if (this.#wasFound && !existsSync(this.#options.path))
+        throw sqlError('58P01', `the folder ${this.#options.path} was moved or deleted while its database was open`)
       try {
         this.#store = await openStore(this.#options, () => this.#leave())
         return { store: this.#store }
@@ -63,7 +74,8 @@ export class Place {
         if (!(error instanceof StoreLockedError)) throw error
         const socket = await visit(this.#options.path, VISIT_MS)
         if (socket !== undefined) return { socket }
-        if (performance.now() > end) throw error
+        if (performance.now() > end)
+          throw new StoreLockedError(`${error.message}, which does not answer: is it stopped, or waiting for this one?`)
       }
     }
   }

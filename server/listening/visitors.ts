@@ -12,13 +12,19 @@
  *     visitors/server-PID   a server has it, and will not leave
  */
 import {
+  closeSync,
+  existsSync,
   type FSWatcher,
+  fstatSync,
+  lstatSync,
   mkdirSync,
+  openSync,
   readdirSync,
   readFileSync,
   readlinkSync,
   realpathSync,
   rmSync,
+  statSync,
   watch,
   writeFileSync,
 } from 'node:fs'
@@ -28,6 +34,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Database } from '../../sql/session/session.ts'
+import { setAside } from '../../storage/engine/others-files.ts'
 import { parseHba } from '../auth/hba.ts'
 import { VISITORS } from '../cluster/store/pieces.ts'
 import { StoreLockedError } from '../config/config.ts'
@@ -64,20 +71,34 @@ export interface Host {
 /** For as long as this process has the store open. `leave`: this is a program, and a server asks for the store, again and again. */
 export function receiveVisitors(store: string, database: Database, log: Log, leave?: () => void): Host {
   const folder = visitorsOf(store)
-  let listener: Promise<Listener> | undefined
+  const doors: Door[] = []
+  let opening: Promise<void> | undefined
   let watcher: FSWatcher | undefined
-  const open = (): void => {
-    listener ??= openDoor(folder, database, log)
-    listener.catch((error: Error) => {
-      listener = undefined
-      log.warn(`another process wants into ${store}, and could not be let in: ${error.message}`)
-    })
+  let held: number | undefined
+  // Another store may have taken this one's place.
+  const isOwn = (): boolean =>
+    held === undefined ||
+    fstatSync(held, { bigint: true }).ino === ifThere(() => statSync(folder, { bigint: true }))?.ino
+  const open = async (): Promise<void> => {
+    // A socket may be removed, as by a cleaner of temporary files. Those who came in by it stay.
+    const last = doors.at(-1)
+    if (isOwn() && (last === undefined || !existsSync(last.socket))) doors.push(await openDoor(folder, database, log))
+  }
+  const knocked = (): void => {
+    opening ??= open()
+      .catch((error: Error) =>
+        log.warn(`another process wants into ${store}, and could not be let in: ${error.message}`),
+      )
+      .finally(() => {
+        opening = undefined
+      })
   }
   try {
-    clearAway(folder)
+    if (!clearAway(folder)) log.error(`the store needs the name ${folder}: what had it is ${setAside(folder)} now`)
     mkdirSync(folder, { mode: 0o700 })
+    held = openSync(folder, 'r')
     watcher = watch(folder, { persistent: false }, (_, name) => {
-      if (name === 'knock') open()
+      if (name === 'knock') knocked()
       if (name === 'leave') leave?.()
     })
     watcher.on('error', () => {})
@@ -86,44 +107,57 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
   } catch (error) {
     log.info(`other processes cannot be let into ${store}: ${(error as Error).message}`)
   }
-  return {
-    async close(graceMs) {
-      watcher?.close()
-      const opened = await listener?.catch(() => undefined)
-      await opened?.close(graceMs)
-      clearAway(folder)
-    },
+  let closing: Promise<void> | undefined
+  const close = async (graceMs: number): Promise<void> => {
+    watcher?.close()
+    await opening
+    await Promise.all(doors.map(({ listener }) => listener.close(graceMs)))
+    if (isOwn()) clearAway(folder)
+    if (held !== undefined) closeSync(held)
   }
+  return { close: (graceMs) => (closing ??= close(graceMs)) }
 }
 
 const CLEARINGS_MAX = 100
 
-/** Somebody may knock in the midst of it, and Node's own retries do not look into the folder again. */
-function clearAway(folder: string): void {
+const OWN_NAMES = /^(knock|door|leave|stays|busy|program|server-\d+|\.s\.PGSQL\.\d+)$/
+
+/** False: it stays, since it holds somebody's files, or a process of another user has left it. Somebody may knock in the midst of it. */
+function clearAway(folder: string): boolean {
   for (let tries = 1; ; tries++)
     try {
+      if (!lstatSync(folder).isDirectory() || !readdirSync(folder).every((name) => OWN_NAMES.test(name))) return false
       rmSync(folder, { recursive: true, force: true })
-      return
+      return true
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOTEMPTY' || tries === CLEARINGS_MAX) throw error
+      const { code } = error as NodeJS.ErrnoException
+      if (code === 'ENOENT') return true
+      if (code === 'EACCES') return false
+      if (code !== 'ENOTEMPTY' || tries === CLEARINGS_MAX) throw error
     }
 }
 
-async function openDoor(folder: string, database: Database, log: Log): Promise<Listener> {
+interface Door {
+  readonly listener: Listener
+  readonly socket: string
+}
+
+async function openDoor(folder: string, database: Database, log: Log): Promise<Door> {
   const real = realpathSync(folder)
   const place = holdsSocket(real) ? real : await mkdtemp(join(tmpdir(), 'alopex-'))
   const hba = parseHba('local all all trust', folder)
   const listener = createListener({ database, log, hba, isBackground: true })
-  await listener.listen({ path: join(place, SOCKET) })
+  const socket = join(place, SOCKET)
+  await listener.listen({ path: socket })
   try {
     writeFileSync(join(folder, 'door'), place)
   } catch (error) {
     // On a full disk: the file is there and empty, which says the same.
-    if (place === real) return listener
+    if (place === real) return { listener, socket }
     await listener.close(0)
     throw error
   }
-  return listener
+  return { listener, socket }
 }
 
 /** The folder of a socket on which the process that has the store open answers; undefined when none does within `patienceMs`. */

@@ -1,9 +1,20 @@
 /** A folder has one owner in a process: whoever else opens it there joins that one, and an attempt that fails leaves it free. */
+import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs'
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test } from 'vitest'
 import { Database } from '../../server/library/alopex.ts'
@@ -79,4 +90,83 @@ test.each(['cp', 'ap'])("a node's folder opens after an attempt that has failed:
   await expect(Database.open(folder)).rejects.toThrow(/could not listen|already in use/)
   await other[Symbol.asyncDispose]()
   expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
+})
+
+const LIBRARY = JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)
+
+test('a folder opens after attempts that found no file descriptor', async () => {
+  const program = join(temporaryFolder(), 'program.mjs')
+  writeFileSync(
+    program,
+    `import { closeSync, openSync } from 'node:fs'
+    import { Database } from ${LIBRARY}
+    const open = () => Database.open(${JSON.stringify(temporaryFolder())})
+    await (await open()).close()
+    for (let free = 0; free < 6; free++) {
+      const taken = []
+      try { for (;;) taken.push(openSync('/dev/null')) } catch {}
+      for (const file of taken.splice(0, free)) closeSync(file)
+      console.log(await open().then((db) => db.close(), ({ message }) => /too many open|descriptor/i.test(message) || message))
+      for (const file of taken) closeSync(file)
+      await (await open()).close()
+    }`,
+  )
+  const limited = ['-c', 'ulimit -n 256; exec "$0" "$1"', process.execPath, program]
+  expect((await promisify(execFile)('sh', limited)).stdout).toBe('true\n'.repeat(6))
+})
+
+test('a program whose folder was replaced leaves the new one to its owner', async () => {
+  const folder = join(temporaryFolder(), 'data')
+  const [first, guest] = [await open(folder), await open(folder)]
+  await guest.execute('CREATE TABLE old ()')
+  renameSync(folder, `${folder}.old`)
+  const server = await startAlopex({ folder })
+  onTestFinished(async () => void (await server.stop()))
+  await sql(server, 'CREATE TABLE new ()')
+  await expect(Database.open(folder)).rejects.toThrow('close it first')
+  await guest.close()
+  await first.close()
+  const tables = "SELECT tablename FROM pg_tables WHERE schemaname = 'public'"
+  expect(await (await open(folder)).query(tables)).toEqual([{ tablename: 'new' }])
+  expect(await (await open(`${folder}.old`)).query(tables)).toEqual([{ tablename: 'old' }])
+})
+
+test('a guest is let in after the socket for guests was removed', async () => {
+  const folder = temporaryFolder()
+  await open(folder)
+  const earlier = await open(folder)
+  rmSync(join(readFileSync(join(folder, 'visitors', 'door'), 'utf8'), '.s.PGSQL.5432'))
+  for (const db of [await open(folder), earlier]) expect(await db.query('SELECT 1 AS n')).toEqual([{ n: 1 }])
+})
+
+test("somebody's folder that is called visitors is set aside, and files that come into the store's own stay", async () => {
+  const folder = temporaryFolder()
+  const file = (name: string) => join(folder, name, '2026.csv')
+  mkdirSync(join(folder, 'visitors'))
+  writeFileSync(file('visitors'), 'before')
+  const db = await open(folder)
+  writeFileSync(file('visitors'), 'meanwhile')
+  await db.close()
+  await open(folder)
+  expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
+  expect(['visitors.aside', 'visitors.aside-2'].map((name) => readFileSync(file(name), 'utf8'))).toEqual([
+    'before',
+    'meanwhile',
+  ])
+})
+
+test('a guest takes over the folder that it has opened, or none', async () => {
+  const [link, one, other] = [join(temporaryFolder(), 'current'), temporaryFolder(), temporaryFolder()]
+  symlinkSync(one, link)
+  const folder = join(link, 'data')
+  const [host, guest, late] = [await open(folder), await open(folder), await open(folder)]
+  await host.execute('CREATE TABLE t AS SELECT 1 AS n')
+  rmSync(link)
+  symlinkSync(other, link)
+  await host.close()
+  expect(await guest.query('TABLE t')).toEqual([{ n: 1 }])
+  await guest.close()
+  renameSync(join(one, 'data'), join(one, 'moved'))
+  await expect(late.query('TABLE t')).rejects.toMatchObject({ code: '58P01' })
+  expect([one, other].map((each) => existsSync(join(each, 'data')))).toEqual([false, false])
 })
