@@ -1,12 +1,12 @@
 /**
  * Migrations change PostgreSQL's catalogs by hand where it has no statement for the change, or had none. The catalogs here are
- * views of descriptors, so such an UPDATE or DELETE is run as a query that finds its rows, and each row is then the change it means:
+ * views of descriptors, so such a statement is run as a query that finds its rows, and each row is then the change it means:
  *
  *     UPDATE pg_attribute SET atttypmod = 104 WHERE …     SELECT attrelid, attnum, 104 FROM pg_attribute WHERE …  →  varchar(100)
  *
  * Every other change of a system catalog is refused by the binder.
  */
-import type { DeleteStmt, Node, UpdateStmt } from '@pgsql/types'
+import type { DeleteStmt, InsertStmt, Node, UpdateStmt } from '@pgsql/types'
 import type { Oid } from '../../storage/keys/brand.ts'
 import { bind } from '../binder/binder.ts'
 import type { RelationRow } from '../catalog/catalog.ts'
@@ -17,7 +17,9 @@ import { OID } from '../types/oids.ts'
 import { quoteLiteral } from '../types/text/quote.ts'
 import type { Row } from '../types/value.ts'
 import { withColumn } from './alter-target.ts'
+import { setComment } from './comment.ts'
 import { binder, current, type Ddl, defineDdl, forbidSystemCatalog, lockRelation, notice, update } from './context.ts'
+import { holdAsSeen } from './drop/dependency-locks.ts'
 import { eachRow, firstRow, fullName, ownQuery, quoted } from './query.ts'
 import { sequenceOptions } from './sequence-options.ts'
 import { nextvalOf } from './tables/columns.ts'
@@ -31,7 +33,7 @@ interface Editing {
   apply(ddl: Ddl, rows: readonly Row[]): Promise<void> | void
 }
 
-const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
+const EDITINGS: Readonly<Record<Exclude<CatalogEdit, `+${string}`>, Editing>> = {
   'pg_index.indisready': { keys: ['indexrelid'], type: 'bool', apply: keepIndexes },
   'pg_index.indisvalid': { keys: ['indrelid', 'indexrelid'], type: 'bool', apply: invalidateIndexes },
   'pg_attribute.atttypmod': { keys: ['attrelid', 'attnum'], type: 'int4', apply: setLengths },
@@ -43,41 +45,74 @@ const EDITINGS: Readonly<Record<CatalogEdit, Editing>> = {
 }
 
 export function registerCatalogEdits(): void {
+  defineDdl('InsertStmt', 'INSERT', async (ddl, node) => `INSERT 0 ${await insertComments(ddl, node)}`)
   defineDdl('UpdateStmt', 'UPDATE', async (ddl, node) => `UPDATE ${await edit(ddl, node, node.fromClause)}`)
   defineDdl('DeleteStmt', 'DELETE', async (ddl, node) => `DELETE ${await edit(ddl, node, node.usingClause)}`)
 }
 
 /** Gives the number of rows. */
 async function edit(ddl: Ddl, node: UpdateStmt & DeleteStmt, others: readonly Node[] = []): Promise<number> {
-  const { keys, type, apply } = EDITINGS[catalogEditOf(ddl.statement.node)!]
+  const { keys, type, apply } = EDITINGS[catalogEditOf(ddl.statement.node) as keyof typeof EDITINGS]
   const relation = { ...node.relation!, schemaname: 'pg_catalog' }
-  if (!ddl.session.isSuperuser) throw sqlError('42501', `permission denied for table ${relation.relname}`)
-  const names = (...words: string[]): Node[] => words.map((sval) => ({ String: { sval } }))
-  const targets = keys.map(
-    (key): Node => ({ ColumnRef: { fields: names(relation.alias?.aliasname ?? relation.relname!, key) } }),
-  )
+  const targets = keys.map((key) => columnOf(relation.alias?.aliasname ?? relation.relname!, key))
   const [set] = node.targetList ?? []
-  if (set !== undefined && 'ResTarget' in set)
-    targets.push({
-      TypeCast: { arg: set.ResTarget.val!, typeName: { names: names('pg_catalog', type!), typemod: -1 } },
-    })
-  const select: Node = {
-    SelectStmt: {
-      op: 'SETOP_NONE',
-      targetList: targets.map((val) => ({ ResTarget: { val } })),
-      fromClause: [{ RangeVar: relation }, ...others],
-      ...(node.whereClause === undefined ? {} : { whereClause: node.whereClause }),
-    },
-  }
-  const { variables, routine } = ddl.statement
-  const query = bind({ ...binder(ddl), ...(variables && { variables }), ...(routine && { routine }) }, select)
+  if (set !== undefined && 'ResTarget' in set) targets.push(cast(set.ResTarget.val!, type!))
+  const found = await find(ddl, relation.relname!, targets, [{ RangeVar: relation }, ...others], node.whereClause)
   // A join may find a row several times.
-  const rows = new Map<string, Row>()
-  await eachRow(ddl, query, (row) => void rows.set(row.slice(0, keys.length).join(), [...row]), ddl.call.parameters)
-  if ([...rows.values()].some((row) => row.includes(null)))
-    throw sqlError('23502', `null value in a column of relation "${relation.relname}" violates not-null constraint`)
+  const rows = new Map(found.map((row) => [row.slice(0, keys.length).join(), row]))
   await apply(ddl, [...rows.values()])
   return rows.size
+}
+
+const names = (...words: string[]): Node[] => words.map((sval) => ({ String: { sval } }))
+const columnOf = (table: string, name: string): Node => ({ ColumnRef: { fields: names(table, name) } })
+const cast = (arg: Node, type: string): Node => ({
+  TypeCast: { arg, typeName: { names: names('pg_catalog', type), typemod: -1 } },
+})
+
+async function find(
+  ddl: Ddl,
+  catalog: string,
+  targets: Node[],
+  fromClause: Node[],
+  whereClause?: Node,
+): Promise<Row[]> {
+  if (!ddl.session.isSuperuser) throw sqlError('42501', `permission denied for table ${catalog}`)
+  const targetList = targets.map((val) => ({ ResTarget: { val } }))
+  const select: Node = { SelectStmt: { op: 'SETOP_NONE', targetList, fromClause, ...(whereClause && { whereClause }) } }
+  const { variables, routine } = ddl.statement
+  const query = bind({ ...binder(ddl), ...(variables && { variables }), ...(routine && { routine }) }, select)
+  const rows: Row[] = []
+  await eachRow(ddl, query, (row) => void rows.push([...row]), ddl.call.parameters)
+  if (rows.some((row) => row.includes(null)))
+    throw sqlError('23502', `null value in a column of relation "${catalog}" violates not-null constraint`)
+  return rows
+}
+
+const DESCRIPTION = { objoid: 'oid', classoid: 'oid', objsubid: 'int4', description: 'text' }
+
+/** An extension's script comments on all its functions at once. */
+async function insertComments(ddl: Ddl, { cols, selectStmt }: InsertStmt): Promise<number> {
+  const columns = cols?.map((each) => ('ResTarget' in each ? each.ResTarget.name! : '')) ?? Object.keys(DESCRIPTION)
+  const given = { subquery: selectStmt!, alias: { aliasname: 'given', colnames: names(...columns) } }
+  const targets = Object.entries(DESCRIPTION).map(([name, type]) => cast(columnOf('given', name), type))
+  const rows = await find(ddl, 'pg_description', targets, [{ RangeSubselect: given }])
+  for (const [object, classOid, sub, text] of rows as readonly Row[] as readonly (readonly [
+    Oid,
+    Oid,
+    number,
+    string,
+  ])[]) {
+    if (classOid !== CLASS.function || sub !== 0 || ddl.editor.function(object) === undefined)
+      throw notSupported('inserting into pg_description for anything but a routine', { hint: 'Use COMMENT.' })
+    await holdAsSeen(ddl, { classOid, object, sub }, 'share-update-exclusive')
+    if (ddl.editor.comment(classOid, object, sub) !== undefined)
+      throw sqlError('23505', 'duplicate key value violates unique constraint "pg_description_o_c_o_index"', {
+        detail: `Key (objoid, classoid, objsubid)=(${object}, ${classOid}, ${sub}) already exists.`,
+      })
+    setComment(ddl, classOid, object, sub, text)
+  }
+  return rows.length
 }
 
 /** It is set to false to spare a large UPDATE the work, and REINDEX follows: indexes that were kept up give the same in the end. */

@@ -1,5 +1,5 @@
-/** Tells the few changes of system catalogs that applications' migrations make from other UPDATEs and DELETEs (ddl/catalog-edits.ts). */
-import type { Node, RangeVar } from '@pgsql/types'
+/** Tells the few changes of system catalogs that applications' migrations make from other writes (ddl/catalog-edits.ts). */
+import type { InsertStmt, Node, RangeVar } from '@pgsql/types'
 
 const EDITS = [
   'pg_index.indisready',
@@ -10,18 +10,26 @@ const EDITS = [
   'pg_depend.deptype',
   'pg_enum.enumlabel',
   'pg_enum',
+  '+pg_description',
 ] as const
-/** The column that an UPDATE sets, or the catalog that a DELETE takes rows from. */
+/** The column that an UPDATE sets, the catalog that a DELETE takes rows from, or with `+` the one that an INSERT gives some. */
 export type CatalogEdit = (typeof EDITS)[number]
 
 export function catalogEditOf(node: Node): CatalogEdit | undefined {
   if ('DeleteStmt' in node) return editOf(node.DeleteStmt, '')
+  if ('InsertStmt' in node) return isCommenting(node.InsertStmt) ? '+pg_description' : undefined
   if (!('UpdateStmt' in node)) return undefined
   const { targetList = [] } = node.UpdateStmt
   const [only] = targetList
   if (targetList.length !== 1 || !('ResTarget' in only!) || only.ResTarget.indirection !== undefined) return undefined
   return editOf(node.UpdateStmt, `.${only.ResTarget.name}`)
 }
+
+const isCommenting = ({ relation, selectStmt, onConflictClause, returningClause, withClause }: InsertStmt): boolean =>
+  relation?.relname === 'pg_description' &&
+  relation.schemaname === 'pg_catalog' &&
+  selectStmt !== undefined &&
+  (onConflictClause ?? returningClause ?? withClause) === undefined
 
 function editOf(statement: { readonly relation?: RangeVar }, column: string): CatalogEdit | undefined {
   const { schemaname = 'pg_catalog', relname = '' } = statement.relation ?? {}

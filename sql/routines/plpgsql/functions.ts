@@ -339,10 +339,14 @@ export function* runPlpgsqlProcedure(
   isTop: boolean,
 ): Generator<Pause, Value, undefined> {
   const allTypes = row.allArgTypes ?? row.argTypes
-  const compiled = compiledFor(session, row, { argTypes: row.argTypes, returnType: row.returnType, allTypes })
   // What belongs to one transaction cannot outlive it.
   const isFree = isTop && !row.securityDefiner && (row.config?.length ?? 0) === 0
-  const steps = runBody(session, compiled, args, { isVolatile: true, isTop: isFree })
+  // Its first step compiles it: the types of its variables are found by its own search path and rights.
+  function* body(): Generator<Pause, Frame, undefined> {
+    const compiled = compiledFor(session, row, { argTypes: row.argTypes, returnType: row.returnType, allTypes })
+    return yield* runBody(session, compiled, args, { isVolatile: true, isTop: isFree })
+  }
+  const steps = body()
   const scope = scopeOf(session, row)
   const next = (): IteratorResult<Pause, Frame> => steps.next()
   try {
