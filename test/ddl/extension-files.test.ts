@@ -61,6 +61,17 @@ SET search_path = pg_catalog;`,
   'chain--2--commit.sql': 'DELETE FROM seen; COMMIT;',
   'chain--2--do.sql': "DELETE FROM seen; DO 'BEGIN COMMIT; END';",
   'chain--2--drop.sql': 'DROP EXTENSION chain;',
+  'looker.control': "default_version = '1'\n",
+  'looker--1.sql': `CREATE FUNCTION looks() RETURNS int LANGUAGE sql AS 'SELECT 1';
+CREATE TEMP TABLE passing (a int);
+DROP TABLE passing;
+CREATE VIEW members AS SELECT pg_describe_object(classid, objid, 0) AS what
+  FROM pg_depend JOIN pg_extension e ON e.oid = refobjid WHERE extname = 'looker' AND deptype = 'e' AND classid <> 'pg_type'::regclass;
+CREATE TABLE seen AS TABLE members;
+ALTER EXTENSION looker DROP TABLE seen;
+CREATE TABLE brief (a int);
+DO 'BEGIN INSERT INTO seen SELECT upper(what) FROM members; END';
+DROP TABLE brief;`,
   'native.control': "default_version = '1'\nmodule_pathname = '$libdir/native'\n",
   'native--1.sql': "CREATE FUNCTION fast() RETURNS int AS 'MODULE_PATHNAME' LANGUAGE C;\n",
 }
@@ -352,4 +363,17 @@ SELECT * FROM pg_extension_update_paths('ledger') ORDER BY 1, 2;
 `)
   expect(text).toContain([1, 2, 3].map((version) => `ledger|${version}|f|t|f|f|books|{money_words}|\n`).join(''))
   expect(text).toContain('source|target|path\n1|2|1--2\n1|3|1--2--3\n2|1|\n2|3|2--3\n3|1|\n3|2|\n')
+})
+
+test('a script sees the members that it has made, and the temporary schema is none', async () => {
+  const text = await run(`
+CREATE EXTENSION looker;
+SELECT string_agg(what, ', ' ORDER BY what COLLATE "C") FROM seen;
+SELECT string_agg(what, ', ' ORDER BY what COLLATE "C") FROM members;
+CREATE TEMP TABLE mine (a int);
+DROP EXTENSION looker;
+`)
+  expect(text).toContain('\nFUNCTION LOOKS(), TABLE BRIEF, VIEW MEMBERS, function looks(), view members\n')
+  expect(text).toContain('\nfunction looks(), view members\n')
+  expect(text).not.toContain('ERROR')
 })

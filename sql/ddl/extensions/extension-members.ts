@@ -8,6 +8,7 @@ import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ExtensionRow } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
 import { membersOf } from '../../catalog/extensions/extension-home.ts'
+import { isTemporarySchema } from '../../catalog/names.ts'
 import type { Change } from '../../catalog/store/editor.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { ownedObject } from '../comment.ts'
@@ -19,10 +20,10 @@ const ADD = 1
 type Editing = Pick<Ddl, 'editor'>
 type Members = NonNullable<ExtensionRow['members']>
 
-/** An extension whose scripts are running. What they make is its own at once, and is written into its row at their end. */
+/** An extension whose scripts are running. What they make is its own at once, and is written into its row now and then. */
 interface Gathering {
   readonly extension: Oid
-  /** Where their changes of the catalog begin. */
+  /** Where those of their changes of the catalog begin that the row does not show yet. */
   readonly mark: number
   /** What they have taken out of it, and by which change: an exception handler may have undone that since. */
   readonly released: Map<Change, Oid>
@@ -40,15 +41,22 @@ export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promis
   gatherings.set(editor, { extension, mark: editor.mark(), released: new Map() })
   try {
     await work()
-    const row = rowOf(ddl, extension)
-    const gone = goneIn(editor.changes)
-    const kept = (row.members ?? []).filter(({ object }) => !gone.has(object))
-    editor.put('extension', { ...row, members: [...kept, ...gathered(ddl, extension)] })
+    recordMembers(ddl, extension)
   } finally {
     session.runningExtension = outer?.extension
     if (outer === undefined) gatherings.delete(editor)
     else gatherings.set(editor, outer)
   }
+}
+
+/** Between two statements of a script. `pg_depend` shows the members from then on. */
+export function recordMembers(ddl: Editing, extension: Oid): void {
+  const { editor } = ddl
+  const row = rowOf(ddl, extension)
+  const gone = goneIn(editor.changes)
+  const kept = (row.members ?? []).filter(({ object }) => !gone.has(object))
+  editor.put('extension', { ...row, members: [...kept, ...gathered(ddl, extension)] })
+  gatherings.set(editor, { extension, mark: editor.mark(), released: new Map() })
 }
 
 const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
@@ -122,6 +130,7 @@ const CLASSES: Partial<Record<Change['kind'], (typeof CLASS)[keyof typeof CLASS]
 function memberOf({ editor }: Editing, { kind, oid, old, row }: Change): Members {
   const classOid = CLASSES[kind]
   if (classOid === undefined || old !== undefined || row === undefined || oid < FIRST_USER_OID) return []
+  if (kind === 'namespace' && isTemporarySchema(editor, oid)) return []
   if ('isArray' in row && (row.isArray || (row.relation !== 0 && editor.relation(row.relation)?.kind !== 'c')))
     return []
   if ('persistence' in row && ['i', 't', 'c'].includes(row.kind)) return []

@@ -11,10 +11,21 @@ import { makeStatement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
 import { type Ddl, describe, roleOf } from '../context.ts'
-import { gatherMembers, isMember, rowOf } from './extension-members.ts'
+import { gatherMembers, isMember, recordMembers, rowOf } from './extension-members.ts'
 
 /** Other lines that begin with a backslash are inside of strings. */
 const FOR_PSQL = /^\\(echo|(quit|p?set|unset)\b).*$/gm
+/** Statements that may look for the extension's members. */
+const READING = [
+  'DoStmt',
+  'CallStmt',
+  'SelectStmt',
+  'InsertStmt',
+  'UpdateStmt',
+  'DeleteStmt',
+  'MergeStmt',
+  'CreateTableAsStmt',
+]
 
 export async function runScripts(
   ddl: Ddl,
@@ -39,9 +50,14 @@ export async function runScripts(
       .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
       .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
       .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
+    let recorded = editor.mark()
     for (const { node, text } of await parseQuery(source)) {
       if ('TransactionStmt' in node)
         throw sqlError('0A000', 'transaction control statements are not allowed within an extension script')
+      if (editor.mark() > recorded && READING.some((tag) => tag in node)) {
+        recordMembers(ddl, extension)
+        recorded = editor.mark()
+      }
       const before = editor.mark()
       await session.runner.runInside(makeStatement(node, text, source, []), [], silentSink(session, 'an extension'))
       if (editor.own('extension', extension) === undefined)
