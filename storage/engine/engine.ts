@@ -66,6 +66,11 @@ export interface ScanOptions {
    * with zeros to that length. The engine may keep them for the next scan. Only for an `at` as `ahead` wants it.
    */
   readonly valueBytes?: number | undefined
+  /**
+   * No page may take long. After many keys that give no row, being deleted or newer, it may end with one of them as a deletion mark
+   * of timestamp 0, which is no row but tells how far the scan has come.
+   */
+  readonly rests?: boolean
   /** The scan is one of these. Only for an `at` as `ahead` wants it. */
   readonly itinerary?: Itinerary | undefined
 }

@@ -85,6 +85,7 @@ const FLAG_VERSIONS = 8
 const FLAG_AHEAD = 16
 const FLAG_COUNT_ONLY = 32
 const FLAG_NARROW = 64
+const FLAG_RESTS = 128
 
 /** Reasons that are gone when others give something back. */
 const PASSING: ReadonlySet<EngineReason> = new Set(['disk-full', 'too-many-files'])
@@ -379,6 +380,7 @@ class Rocks implements RocksEngine {
     let flags = options.reverse ? FLAG_REVERSE : 0
     if (options.tombstones) flags |= FLAG_TOMBSTONES
     if (options.versions) flags |= FLAG_VERSIONS
+    if (options.rests) flags |= FLAG_RESTS
     if (flags === 0) {
       flags = (options.ahead ? FLAG_AHEAD : 0) | (options.countOnly ? FLAG_COUNT_ONLY : 0)
       if (options.valueBytes !== undefined) flags |= FLAG_NARROW

@@ -6,7 +6,7 @@ import { withFarRanges } from '../../storage/router/far/far.ts'
 import { answerRead, askInTurn } from '../../storage/router/far/reads.ts'
 import { Whereabouts } from '../../storage/router/whereabouts.ts'
 
-const RANGES = [
+export const RANGES = [
   { id: rangeId(2), from: key('b'), to: key('row0150'), nodes: [nodeId(2)] },
   { id: rangeId(3), from: key('row0150'), to: key('s'), nodes: [nodeId(3)] },
 ]

@@ -43,7 +43,7 @@ enum Word { kFromBytes, kToBytes, kAtLow, kAtHigh, kSlot, kRows, kFlags, kAheadN
 constexpr size_t kKeysAt = 64;
 enum Outcome : uint32_t { kNone = 0, kFound = 1, kDeleted = 2, kGrow = 3, kFailed = 4 };
 enum SpanFlag : uint32_t { kFirst = 1, kReverse = 2, kTombstones = 4, kAllVersions = 8, kAhead = 16, kCountOnly = 32,
-                           kNarrow = 64 };
+                           kNarrow = 64, kRests = 128 };
 
 // A scan that has returned so much is a large one: others may read ahead for it.
 constexpr size_t kAheadFromBytes = size_t{512} << 10;
@@ -309,6 +309,7 @@ napi_value Fill(napi_env env, napi_callback_info info) {
     span.tombstones = (flags & kTombstones) != 0;
     span.all_versions = (flags & kAllVersions) != 0;
     span.count_only = (flags & kCountOnly) != 0;
+    span.rests = (flags & kRests) != 0;
     span.value_bytes = h->control[kValueBytes];
     span.is_narrow = (flags & kNarrow) != 0 && span.value_bytes <= NarrowScan::kWidthMax;
     slot.ahead.reset();

@@ -12,6 +12,11 @@ namespace {
 constexpr int kWalkStepsMax = 12;
 constexpr uint64_t kWalkPurgesMax = 32;
 
+// Of a scan that rests: keys that give no row. A few wide ones on a cold disk take as long as many others.
+constexpr uint32_t kPassedMax = 1 << 15;
+constexpr uint32_t kPassedBetweenLooks = 256;
+constexpr std::chrono::milliseconds kPassingMax{20};
+
 using alopex::IsVersionOf;
 bool IsVersionOf(const rocksdb::Iterator* it, const Slice& user) { return IsVersionOf(KeyAt(it), user); }
 
@@ -184,6 +189,8 @@ void Cursor::Start(const SpanOptions& options) {
   tombstones_ = options.tombstones;
   all_versions_ = options.all_versions;
   count_only_ = options.count_only;
+  rests_ = options.rests;
+  passed_ = 0;
   if (versioned_) {
     SetStoredKey(&from_, options.from, kNewest);
     SetStoredKey(&to_, options.to, kNewest);
@@ -240,6 +247,19 @@ void Cursor::SeekForPrev(const Slice& user, uint64_t timestamp) {
   it_->SeekForPrev(seek_);
 }
 
+// `user_` has given no row. True: it ends the page, as the place to go on from.
+bool Cursor::RestsAfterPassing(PageOut* page) {
+  if (!rests_ || ++passed_ % kPassedBetweenLooks != 0) return false;
+  const auto now = std::chrono::steady_clock::now();
+  if (passed_ == kPassedBetweenLooks) passing_since_ = now;
+  if (passed_ < kPassedMax && now - passing_since_ < kPassingMax) return false;
+  size_t size;
+  if (page->bytes + kRowHeaderBytes + user_.size() > page->capacity || !Place(page, user_, 0, Slice(), &size)) return false;
+  Keep(page, size);
+  passed_ = 0;
+  return true;
+}
+
 void Cursor::FillPlain(uint32_t rows, PageOut* page) {
   size_t size;
   for (; it_->Valid() && !IsFull(*page, rows); it_->Next()) {
@@ -261,10 +281,12 @@ void Cursor::FillForward(uint32_t rows, PageOut* page) {
       while (++steps < kStepsBeforeSeek && IsVersionOf(it_, user_) && TimestampOf(it_->key()) > at_);
       if (IsVersionOf(it_, user_) && TimestampOf(it_->key()) > at_) Seek(user_, at_);
       stored = KeyAt(it_);
+      if (rests_ && !IsVersionOf(stored, user_) && RestsAfterPassing(page)) return;
       continue;
     }
     const Slice value = it_->value();
     Slice done;  // the key that was dealt with, in memory that survives the next step
+    bool is_passed = false;
     if (count_only_) {
       user_.assign(user.data(), user.size());
       done = user_;
@@ -276,6 +298,7 @@ void Cursor::FillForward(uint32_t rows, PageOut* page) {
     } else {
       user_.assign(user.data(), user.size());
       done = user_;
+      is_passed = true;
     }
     int steps = 0;
     do {
@@ -286,6 +309,7 @@ void Cursor::FillForward(uint32_t rows, PageOut* page) {
       }
       stored = KeyAt(it_);
     } while (!all_versions_ && IsVersionOf(stored, done));
+    if (is_passed && RestsAfterPassing(page)) return;
   }
 }
 
@@ -317,7 +341,8 @@ void Cursor::FillReverse(uint32_t rows, PageOut* page) {
       it_->Prev();
       if (all_versions_ && IsFull(*page, rows)) return;
     }
-    if (seen && !all_versions_ && (!mark || tombstones_)) Keep(page, size);
+    const bool is_given = seen && (all_versions_ || !mark || tombstones_);
+    if (is_given && !all_versions_) Keep(page, size);
     for (steps = 0; IsVersionOf(it_, user_);) {
       if (++steps == kStepsBeforeSeek) {
         SeekForPrev(user_, kNewest);
@@ -325,6 +350,7 @@ void Cursor::FillReverse(uint32_t rows, PageOut* page) {
         it_->Prev();
       }
     }
+    if (!is_given && RestsAfterPassing(page)) return;
   }
 }
 

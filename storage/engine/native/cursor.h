@@ -6,6 +6,7 @@
 #pragma once
 #include <rocksdb/iterator.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
 
@@ -111,6 +112,7 @@ struct SpanOptions {
   bool all_versions = false; // every version at or before `at`
   bool count_only = false;   // pages without rows: only their number (forward only)
   bool is_narrow = false;    // rows without keys, of `value_bytes` each (forward only; narrow.h)
+  bool rests = false;        // see `rests` in ../engine.ts
   uint32_t value_bytes = 0;
 };
 
@@ -142,6 +144,7 @@ class Cursor {
   void FillPlain(uint32_t rows, PageOut* page);
   void FillForward(uint32_t rows, PageOut* page);
   void FillReverse(uint32_t rows, PageOut* page);
+  bool RestsAfterPassing(PageOut* page);
   void Seek(const Slice& user, uint64_t timestamp);
   void SeekForPrev(const Slice& user, uint64_t timestamp);
 
@@ -151,7 +154,9 @@ class Cursor {
   std::unique_ptr<NarrowScan> narrow_;
   rocksdb::Iterator* it_ = nullptr;
   uint64_t at_ = 0;
-  bool reverse_ = false, tombstones_ = false, all_versions_ = false, count_only_ = false;
+  bool reverse_ = false, tombstones_ = false, all_versions_ = false, count_only_ = false, rests_ = false;
+  uint32_t passed_ = 0;  // keys that gave no row
+  std::chrono::steady_clock::time_point passing_since_;
   std::string from_, to_, user_, seek_;
 };
 

@@ -76,12 +76,13 @@ export interface Asked {
 }
 export type Ask = (read: Read) => Asked
 
-/** An answer is cut off behind so many bytes of rows; one that only counts them, behind more. */
+/** An answer is cut off behind so many bytes of rows; one that only counts them, behind more. Also behind many keys without a row. */
 const ANSWER_BYTES = 512 << 10
 const COUNTED_BYTES = 8 << 20
 const PAGE_ROWS = 4096
 /** Looked up at once, at most: only then is it known how wide their rows are. */
 const KEYS_MAX = 64
+const FIRST: Timestamp = timestamp(1)
 export const NEWEST: Timestamp = timestamp(Number.MAX_SAFE_INTEGER)
 
 export function routesOf(read: Read): readonly Route[] {
@@ -202,27 +203,39 @@ function scanAll(engine: Engine, read: ScanRead): Answers['scan'] {
 function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead, room: number): Answers['scan'] {
   const { from, to } = route
   // With keys, also where rows are only counted: the next read has to know where to begin.
-  const scanner = scanAfter(engine, { ...manner, from, to, at: atMost(route, manner.at), countOnly: false }, after)
+  const scanner = scanAfter(
+    engine,
+    { ...manner, from, to, at: atMost(route, manner.at), countOnly: false, rests: true },
+    after,
+  )
   const [rowsMax, bytesMax] = manner.countOnly ? [Number.POSITIVE_INFINITY, COUNTED_BYTES] : [rows, room]
   const parts: Buffer[] = []
   try {
     for (let count = 0, bytes = 0; ;) {
       const page = scanner.next(Math.min(rowsMax - count, PAGE_ROWS))
       if (page === undefined) return { rows: Buffer.concat(parts), count }
-      if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, page.bytes))
-      count += page.count
+      const place = placeOfLast(page)
+      const last = positionAt(page.buffer, place)
+      const isRest = last.at === 0 && valueBytes(page.buffer, place) === 0
+      if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, isRest ? place : page.bytes))
+      count += page.count - Number(isRest)
       bytes += page.bytes
-      if (count >= rowsMax || bytes >= bytesMax) return { rows: Buffer.concat(parts), count, last: lastOf(page) }
+      // Behind all versions of that key.
+      if (isRest) return { rows: Buffer.concat(parts), count, last: { ...last, at: manner.reverse ? NEWEST : FIRST } }
+      if (count >= rowsMax || bytes >= bytesMax) return { rows: Buffer.concat(parts), count, last }
     }
   } finally {
     scanner.close()
   }
 }
 
-export function lastOf({ buffer, count }: Page): Position {
+export const lastOf = (page: Page): Position => positionAt(page.buffer, placeOfLast(page))
+const positionAt = (buffer: Buffer, o: number): Position => ({ key: rowKey(buffer, o), at: rowTimestamp(buffer, o) })
+
+function placeOfLast({ buffer, count }: Page): number {
   let o = 0
   for (let row = 1; row < count; row++) o = nextRow(buffer, o)
-  return { key: rowKey(buffer, o), at: rowTimestamp(buffer, o) }
+  return o
 }
 
 /** The scan without its rows up to `after`. */
