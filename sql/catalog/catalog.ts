@@ -785,10 +785,20 @@ export interface ExtensionRow {
   readonly members?: readonly { readonly classOid: Oid; readonly object: Oid }[]
   /** Of these, what dumps take the contents of, with a WHERE clause or ''. Some may have been dropped since. */
   readonly dumped?: readonly { readonly relation: Oid; readonly condition: string }[]
+  /** Privileges as its scripts have granted them. Some of these objects may be no members, or gone. */
+  readonly granted?: readonly InitialRights[]
   /** Its scripts have named its schema. */
   readonly isFixed?: true
   /** Extensions that it needs. */
   readonly requires?: readonly Oid[]
+}
+
+export interface InitialRights {
+  readonly classOid: Oid
+  readonly object: Oid
+  /** A column's number, or 0. */
+  readonly sub: number
+  readonly acl: readonly string[]
 }
 
 export interface CommentRow {

@@ -107,6 +107,7 @@ export function defineDdl<K extends TagOf>(
         if (session.transaction.txn === txn) await lockRoles(ddl, mark, committed)
         await ddl.editor.settled()
         await commandEnds(ddl, body, name, mark)
+        session.afterDdl?.(statement, mark)
         return result
       } catch (error) {
         // What has committed on its way cannot begin anew.

@@ -134,6 +134,8 @@ export abstract class Backend implements ContextHost {
   triggerDepth = 0
   /** The extension whose script is running. */
   runningExtension: Oid | undefined
+  /** While it does: after each DDL statement, with where its changes of the catalog begin. */
+  afterDdl: ((statement: Statement, mark: number) => void) | undefined
   /** What the event trigger that is running is told. */
   ddlEvent: DdlEvent | undefined
   /** What runs inside what, the innermost last: for errors' CONTEXT. */

@@ -72,6 +72,19 @@ ALTER EXTENSION looker DROP TABLE seen;
 CREATE TABLE brief (a int);
 DO 'BEGIN INSERT INTO seen SELECT upper(what) FROM members; END';
 DROP TABLE brief;`,
+  'guarded.control': "default_version = '1'\n",
+  'guarded--1.sql': `CREATE TABLE secret (a int, b int);
+GRANT SELECT, UPDATE (b) ON secret TO PUBLIC;
+CREATE FUNCTION danger() RETURNS int LANGUAGE sql AS 'SELECT 1';
+DO 'BEGIN REVOKE ALL ON FUNCTION danger() FROM PUBLIC; END';
+CREATE TABLE plain ();
+DO $$BEGIN
+  CREATE TEMP TABLE probe ();
+  ASSERT EXISTS (SELECT FROM pg_depend WHERE objid = 'probe'::regclass AND deptype = 'e');
+  DROP TABLE probe;
+  CREATE TABLE undone (); GRANT SELECT ON undone TO PUBLIC; RAISE 'undone';
+EXCEPTION WHEN raise_exception THEN END$$;`,
+  'guarded--1--2.sql': 'REVOKE UPDATE (b) ON secret FROM PUBLIC; GRANT INSERT ON plain TO PUBLIC;',
   'native.control': "default_version = '1'\nmodule_pathname = '$libdir/native'\n",
   'native--1.sql': "CREATE FUNCTION fast() RETURNS int AS 'MODULE_PATHNAME' LANGUAGE C;\n",
 }
@@ -376,4 +389,29 @@ DROP EXTENSION looker;
   expect(text).toContain('\nFUNCTION LOOKS(), TABLE BRIEF, VIEW MEMBERS, function looks(), view members\n')
   expect(text).toContain('\nfunction looks(), view members\n')
   expect(text).not.toContain('ERROR')
+})
+
+test('pg_init_privs has what scripts have granted, from which dumps tell what was changed since', async () => {
+  const initial = `SELECT pg_describe_object(classoid, objoid, objsubid) COLLATE "C", replace(initprivs::text, current_user, 'me')
+  FROM pg_init_privs WHERE privtype = 'e' ORDER BY 1;`
+  const text = await run(`
+CREATE EXTENSION guarded;
+REVOKE SELECT ON secret FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION danger() TO PUBLIC;
+${initial}
+ALTER EXTENSION guarded UPDATE TO '2';
+ALTER EXTENSION guarded DROP FUNCTION danger();
+CREATE SCHEMA adopted;
+GRANT USAGE ON SCHEMA adopted TO PUBLIC;
+ALTER EXTENSION guarded ADD SCHEMA adopted;
+${initial}
+`)
+  expect(text.match(/^ERROR.*|^.*\|\{.*/gm)).toEqual([
+    'column b of table secret|{=w/me}',
+    'function danger()|{me=X/me}',
+    'table secret|{me=arwdDxt/me,=r/me}',
+    'schema adopted|{me=UC/me,=U/me}',
+    'table plain|{me=arwdDxt/me,=a/me}',
+    'table secret|{me=arwdDxt/me,=r/me}',
+  ])
 })

@@ -8,6 +8,7 @@ import { isSharedClass } from '../classes.ts'
 import { namedByOid } from '../descriptors/named-objects.ts'
 import { defaultText, expressionText, storedText, systemScope } from '../print/deparse.ts'
 import { isStandard } from '../print/routine-text.ts'
+import { rolesIn } from '../privileges/acl.ts'
 import type { CatalogView } from '../store/view.ts'
 import { DEFAULT_PARSER } from '../types/text-search.ts'
 import { FOREIGN_ROWS } from './virtual-foreign.ts'
@@ -431,6 +432,17 @@ export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
   pg_description: descriptionRows,
   pg_shdescription: sharedDescriptionRows,
   pg_extension: extensionRows,
+  *pg_init_privs(view) {
+    // A dump could not name a role that has been dropped.
+    const isWhole = (item: string): boolean =>
+      rolesIn([item]).every((role) => role === 0 || view.role(role) !== undefined)
+    for (const { members = [], granted = [] } of view.extensions()) {
+      const objects = new Set(members.map(({ object }) => object))
+      for (const { classOid: classoid, object: objoid, sub: objsubid, acl } of granted)
+        if (objects.has(objoid))
+          yield { objoid, classoid, objsubid, privtype: 'e', initprivs: aclValue(view, acl.filter(isWhole)) }
+    }
+  },
   *pg_parameter_acl(view) {
     for (const { oid, on, name, acl } of view.sharedGrants())
       if (on === 'parameter') yield { oid, parname: name, paracl: aclValue(view, acl) }

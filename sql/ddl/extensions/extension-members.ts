@@ -13,6 +13,7 @@ import type { Change } from '../../catalog/store/editor.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { ownedObject } from '../comment.ts'
 import { type Ddl, describe } from '../context.ts'
+import { noteInitialRights, rightsOfObject } from './initial-rights.ts'
 
 const NO_MEMBERS = /^OBJECT_(DATABASE|EXTENSION|INDEX|PUBLICATION|ROLE|STATISTIC_EXT|SUBSCRIPTION|TABLESPACE)$/
 const ADD = 1
@@ -23,7 +24,7 @@ type Members = NonNullable<ExtensionRow['members']>
 /** An extension whose scripts are running. What they make is its own at once, and is written into its row now and then. */
 interface Gathering {
   readonly extension: Oid
-  /** Where those of their changes of the catalog begin that the row does not show yet. */
+  /** Where their changes of the catalog begin. */
   readonly mark: number
   /** What they have taken out of it, and by which change: an exception handler may have undone that since. */
   readonly released: Map<Change, Oid>
@@ -49,14 +50,16 @@ export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promis
   }
 }
 
-/** Between two statements of a script. `pg_depend` shows the members from then on. */
+/** While its script runs. `pg_depend` shows the members from then on. */
 export function recordMembers(ddl: Editing, extension: Oid): void {
   const { editor } = ddl
   const row = rowOf(ddl, extension)
   const gone = goneIn(editor.changes)
   const kept = (row.members ?? []).filter(({ object }) => !gone.has(object))
-  editor.put('extension', { ...row, members: [...kept, ...gathered(ddl, extension)] })
-  gatherings.set(editor, { extension, mark: editor.mark(), released: new Map() })
+  const known = new Set(kept.map(({ object }) => object))
+  const made = gathered(ddl, extension).filter(({ object }) => !known.has(object))
+  if (made.length > 0 || kept.length !== row.members?.length)
+    editor.put('extension', { ...row, members: [...kept, ...made] })
 }
 
 const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
@@ -97,7 +100,8 @@ export async function changeMembers(ddl: Ddl, { oid }: ExtensionRow, node: Alter
   const next = node.action === ADD ? [...others, { classOid, object }] : others
   const dumped = extension.dumped?.filter(({ relation }) => relation !== object)
   ddl.editor.put('extension', { ...extension, ...(next.length > 0 && { members: next }), ...(dumped && { dumped }) })
-  if (node.action !== ADD) gatherings.get(ddl.editor)?.released.set(ddl.editor.changes.at(-1)!, object)
+  if (node.action === ADD) noteInitialRights(ddl.editor, oid, rightsOfObject(ddl.editor, classOid, object))
+  else gatherings.get(ddl.editor)?.released.set(ddl.editor.changes.at(-1)!, object)
   const fn = classOid === CLASS.function ? ddl.editor.function(object) : undefined
   if (fn?.extension === undefined) return
   const { extension: _, ...free } = fn

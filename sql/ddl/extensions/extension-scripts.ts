@@ -7,11 +7,12 @@ import { quoteIdentifier } from '../../catalog/names.ts'
 import type { Change } from '../../catalog/store/editor.ts'
 import { parseQuery } from '../../parser/parser.ts'
 import { silentSink } from '../../routines/silent-sink.ts'
-import { makeStatement } from '../../session/statement.ts'
+import { makeStatement, type Statement } from '../../session/statement.ts'
 import { sqlError } from '../../types/error.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
 import { type Ddl, describe, roleOf } from '../context.ts'
 import { gatherMembers, isMember, recordMembers, rowOf } from './extension-members.ts'
+import { noteInitialRights, rightsChangedSince } from './initial-rights.ts'
 
 /** Other lines that begin with a backslash are inside of strings. */
 const FOR_PSQL = /^\\(echo|(quit|p?set|unset)\b).*$/gm
@@ -44,22 +45,31 @@ export async function runScripts(
     ['client_min_messages', 'warning'],
     ['check_function_bodies', 'off'],
   ])
+  /** The script's statement that runs. What its routines make is a member at once, as they may look for it. */
+  let own: Statement | undefined
+  let recorded = 0
+  const record = (): void => {
+    recordMembers(ddl, extension)
+    recorded = editor.mark()
+  }
+  const afterDdl = (statement: Statement, mark: number): void => {
+    if (editor.own('extension', extension) === undefined) return
+    if ('GrantStmt' in statement.node) noteInitialRights(editor, extension, rightsChangedSince(editor, mark))
+    if (statement !== own) recordMembers(ddl, extension)
+  }
   const run = async (script: string): Promise<void> => {
     const source = script
       .replaceAll(FOR_PSQL, '')
       .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
       .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
       .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
-    let recorded = editor.mark()
     for (const { node, text } of await parseQuery(source)) {
       if ('TransactionStmt' in node)
         throw sqlError('0A000', 'transaction control statements are not allowed within an extension script')
-      if (editor.mark() > recorded && READING.some((tag) => tag in node)) {
-        recordMembers(ddl, extension)
-        recorded = editor.mark()
-      }
       const before = editor.mark()
-      await session.runner.runInside(makeStatement(node, text, source, []), [], silentSink(session, 'an extension'))
+      if (before > recorded && READING.some((tag) => tag in node)) record()
+      own = makeStatement(node, text, source, [])
+      await session.runner.runInside(own, [], silentSink(session, 'an extension'))
       if (editor.own('extension', extension) === undefined)
         throw sqlError('55000', `cannot drop extension "${name}" because it is being modified`)
       if (isReplacing(node)) checkReplaced(ddl, extension, name, editor.changes.slice(before))
@@ -69,13 +79,15 @@ export async function runScripts(
     const { isFixed: _, ...row } = rowOf(ddl, extension)
     editor.put('extension', { ...row, version, ...(!isRelocatable && { isFixed: true }) })
     const leave = session.settings.enter(settings)
-    const outer = session.aroundUtility
+    const { aroundUtility: outer, afterDdl: outerAfterDdl } = session
+    session.afterDdl = afterDdl
     // Nor may a DO block or a procedure commit half of a script.
     session.aroundUtility = { lines: [], callers: [], ...outer, isAtomic: true }
     try {
       await gatherMembers(ddl, extension, () => run(text))
     } finally {
       session.aroundUtility = outer
+      session.afterDdl = outerAfterDdl
       leave(true)
     }
   }
