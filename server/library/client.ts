@@ -115,7 +115,7 @@ export class Client extends pg.Client implements Target {
   async #find(): Promise<void> {
     const way = await this.#place.find()
     if ('store' in way) {
-      this.#local = new LocalConnection(way.store.database)
+      this.#local = new LocalConnection(way.store.database, way.store.wakefulness)
       Object.assign(this, { connection: this.#local, query: queryWithoutSocket })
     } else {
       this.host = way.socket

@@ -23,6 +23,7 @@ import type { Row } from '../../sql/types/value.ts'
 import { commandLineSettings } from '../pgwire/startup-packet.ts'
 import { LocalStream } from './local-stream.ts'
 import { reported } from './reported.ts'
+import type { Wakefulness } from './wakefulness.ts'
 
 /** After so many statements other work has its turn, however quickly they come. */
 const STATEMENTS_PER_TURN = 100
@@ -62,6 +63,7 @@ export class LocalConnection extends EventEmitter implements Sink {
   _connecting = false
   readonly stream = new LocalStream((error) => this.#end(error))
   readonly #database: Database
+  readonly #wakefulness: Wakefulness | undefined
   #session: Session | undefined
   #queue: Work[] = []
   #isBusy = false
@@ -75,8 +77,9 @@ export class LocalConnection extends EventEmitter implements Sink {
   #portal = ''
   #isSimple = false
 
-  constructor(database: Database) {
+  constructor(database: Database, wakefulness?: Wakefulness) {
     super()
+    this.#wakefulness = wakefulness
     this.#database = database
   }
 
@@ -227,13 +230,13 @@ export class LocalConnection extends EventEmitter implements Sink {
       this.#isWorking = true
       try {
         const running = call.run(session)
-        if (running !== undefined) await running
+        if (running !== undefined) await this.#awake(running)
       } catch (error) {
         if (!(error instanceof SqlError)) session.fail()
         throw error
       } finally {
         const committing = session.sync(this)
-        if (committing !== undefined) await committing
+        if (committing !== undefined) await this.#awake(committing)
       }
       return call
     } catch (error) {
@@ -241,6 +244,11 @@ export class LocalConnection extends EventEmitter implements Sink {
     } finally {
       this.#run()
     }
+  }
+
+  #awake<T>(waiting: Promise<T>): Promise<T> {
+    this.#wakefulness?.until(waiting)
+    return waiting
   }
 
   // -- work in its order -----------------------------------------------------------------------------------------
@@ -262,7 +270,7 @@ export class LocalConnection extends EventEmitter implements Sink {
       try {
         const waiting = work.run(this.#session)
         if (waiting === undefined) continue
-        waiting.then(this.#run, (error: unknown) => {
+        this.#awake(waiting).then(this.#run, (error: unknown) => {
           this.#failed(error, work)
           this.#run()
         })

@@ -8,9 +8,8 @@ import { sqlError } from '../../sql/types/error.ts'
 import { StoreLockedError } from '../config/config.ts'
 import { realPathOf } from '../config/real-path.ts'
 import { decline, type Refusal, visit } from '../listening/visitors.ts'
-import type { Topology } from '../serve.ts'
 import type { DatabaseOptions } from './config.ts'
-import { MEMORY, openStore } from './store.ts'
+import { MEMORY, openStore, type Store } from './store.ts'
 
 /** How long another process may take to open the store, or to let it go. */
 const PATIENCE_MS = 30_000
@@ -21,7 +20,7 @@ const LEFT_MS = 2000
 const GRACE_MS = 1000
 
 /** The store, or the folder of the socket of who has it. */
-export type Way = { readonly store: Topology } | { readonly socket: string }
+export type Way = { readonly store: Store } | { readonly socket: string }
 
 /** Does the work if the program soon has no session that it would miss, and gives it none meanwhile. Otherwise says why not. */
 type WhenIdle = (work: () => Promise<void>) => Promise<Refusal | undefined>
@@ -29,7 +28,7 @@ type WhenIdle = (work: () => Promise<void>) => Promise<Refusal | undefined>
 export class Place {
   readonly #options: DatabaseOptions
   #wasFound = false
-  #store: Topology | undefined
+  #store: Store | undefined
   #looking: Promise<Way> | undefined
   #leaving: Promise<void> | undefined
   #hasLeft = false

@@ -17,30 +17,39 @@ import { createLog } from '../monitoring/log.ts'
 import type { Topology } from '../serve.ts'
 import { openTopology } from '../topology.ts'
 import type { DatabaseOptions } from './config.ts'
+import { Wakefulness } from './wakefulness.ts'
 
 export const MEMORY = ':memory:'
 /** A program's own output is its own: only what an operator has to know is written to stderr. */
 const LOG_LEVEL = 'error'
 
+export interface Store extends Topology {
+  /** None in memory, where no guest comes. */
+  readonly wakefulness?: Wakefulness
+}
+
 /** `leave` is called while a server asks for the folder. */
-export function openStore(options: DatabaseOptions, leave: () => void): Promise<Topology> {
+export function openStore(options: DatabaseOptions, leave: () => void): Promise<Store> {
   return options.path === MEMORY ? openMemory(options.settings, createLog(LOG_LEVEL)) : openFolder(options, leave)
 }
 
-async function openFolder({ path, settings }: DatabaseOptions, leave: () => void): Promise<Topology> {
+async function openFolder({ path, settings }: DatabaseOptions, leave: () => void): Promise<Store> {
   const log = createLog(LOG_LEVEL)
   const said = [...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])
   const args = ['--data', path, '--config', devNull, '--log-level', LOG_LEVEL, ...said]
   const config = { ...(readConfig(args, {}, '') as Config), isProgram: true }
   const { database, flush, close } = await openTopology(config, log, new ServerConfiguration(config, log))
   const visitors = receiveVisitors(resolve(path), database, log, leave)
+  const wakefulness = new Wakefulness(visitors.hasGuests)
   return {
     database,
+    wakefulness,
     async close(graceMs) {
       const end = performance.now() + graceMs
       // A guest that is turned away now finds the store by itself.
       log.level = 'silent'
       await visitors.close(graceMs)
+      wakefulness.close()
       log.level = LOG_LEVEL
       await flush?.().catch((error: Error) => log.error(`the next start will replay the log: ${error.message}`))
       // Background work that is cut off would be logged as FATAL. A failure to close is thrown.

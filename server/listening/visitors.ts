@@ -64,6 +64,7 @@ interface Standpoint {
 }
 
 export interface Host {
+  hasGuests(): boolean
   /** Those that were let in are sent away; a statement that runs has so long to finish. */
   close(graceMs: number): Promise<void>
 }
@@ -115,7 +116,10 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     if (isOwn()) clearAway(folder)
     if (held !== undefined) closeSync(held)
   }
-  return { close: (graceMs) => (closing ??= close(graceMs)) }
+  return {
+    hasGuests: () => doors.some(({ listener }) => listener.connections > 0),
+    close: (graceMs) => (closing ??= close(graceMs)),
+  }
 }
 
 const CLEARINGS_MAX = 100

@@ -19,6 +19,7 @@ import {
   quoteIdentifier,
   quoteQualified,
   relationName,
+  routinePath,
 } from './names.ts'
 
 /** 'a."B c"' to ['a', 'B c']; unquoted parts in lower case. Throws 42602 for what is no name. */
@@ -81,6 +82,9 @@ function namespacesOf(scope: NameScope, { schema }: Qualified): readonly Oid[] {
   if (found === undefined) throw sqlError('3F000', `schema "${schema}" does not exist`)
   return [found]
 }
+
+const routineNamespacesOf = (scope: NameScope, name: Qualified): readonly Oid[] =>
+  name.schema === undefined ? routinePath(scope) : namespacesOf(scope, name)
 
 function first<T>(namespaces: readonly Oid[], find: (namespace: Oid) => T | undefined): T | undefined {
   for (const namespace of namespaces) {
@@ -199,7 +203,7 @@ const sameTypes = (a: readonly Oid[], b: readonly Oid[]): boolean =>
 
 /** Functions that a name without arguments could mean: of the first schemas on the path, hidden ones left out. */
 function functionCandidates(scope: NameScope, name: Qualified): FunctionRow[] {
-  const namespaces = namespacesOf(scope, name)
+  const namespaces = routineNamespacesOf(scope, name)
   const out: FunctionRow[] = []
   for (const namespace of namespaces) {
     for (const row of scope.catalog.functionsByName(name.name)) {
@@ -228,7 +232,7 @@ function operatorCandidates(scope: NameScope, text: string): OperatorRow[] {
   const schema = match[1] === undefined ? undefined : splitQualified(match[1]).pop()!
   const name = { schema, name: match[2]! }
   const out: OperatorRow[] = []
-  for (const namespace of namespacesOf(scope, name)) {
+  for (const namespace of routineNamespacesOf(scope, name)) {
     for (const row of scope.catalog.operatorsByName(name.name)) {
       if (row.namespace === namespace && !out.some((other) => other.left === row.left && other.right === row.right))
         out.push(row)
@@ -331,7 +335,7 @@ export function nameLookup(scope: NameScope): NameLookup {
       if (hasArguments) return operatorSignature(scope, row)
       const candidates = scope.catalog
         .operatorsByName(row.name)
-        .filter((other) => scope.searchPath.includes(other.namespace))
+        .filter((other) => routinePath(scope).includes(other.namespace))
       const namespace = namespaceUnless(scope, candidates.length === 1 && candidates[0]!.oid === wanted, row.namespace)
       return namespace === undefined ? row.name : `${quoteIdentifier(namespace)}.${row.name}`
     },

@@ -30,8 +30,8 @@ export function namespaceNamed({ catalog, searchPath }: NameScope, name: string)
 }
 
 /** The first schema of the path that has such an object is this one's. */
-function visible(scope: NameScope, namespace: Oid, has: (namespace: Oid) => boolean): boolean {
-  for (const candidate of scope.searchPath) {
+function visible(path: readonly Oid[], namespace: Oid, has: (namespace: Oid) => boolean): boolean {
+  for (const candidate of path) {
     if (candidate === namespace) return true
     if (has(candidate)) return false
   }
@@ -41,19 +41,19 @@ const sameTypes = (a: readonly Oid[], b: readonly Oid[]): boolean =>
   a.length === b.length && a.every((type, i) => type === b[i])
 
 export const relationVisible = (scope: NameScope, row: RelationRow): boolean =>
-  visible(scope, row.namespace, (ns) => scope.catalog.relationByName(ns, row.name) !== undefined)
+  visible(scope.searchPath, row.namespace, (ns) => scope.catalog.relationByName(ns, row.name) !== undefined)
 export const typeVisible = (scope: NameScope, row: TypeRow): boolean =>
-  visible(scope, row.namespace, (ns) => scope.catalog.typeByName(ns, row.name) !== undefined)
+  visible(scope.searchPath, row.namespace, (ns) => scope.catalog.typeByName(ns, row.name) !== undefined)
 export const collationVisible = (scope: NameScope, row: CollationRow): boolean =>
-  visible(scope, row.namespace, (ns) => scope.catalog.collationByName(ns, row.name) !== undefined)
+  visible(scope.searchPath, row.namespace, (ns) => scope.catalog.collationByName(ns, row.name) !== undefined)
 export const functionVisible = (scope: NameScope, row: FunctionRow): boolean =>
-  visible(scope, row.namespace, (ns) =>
+  visible(routinePath(scope), row.namespace, (ns) =>
     scope.catalog
       .functionsByName(row.name)
       .some((other) => other.namespace === ns && sameTypes(other.argTypes, row.argTypes)),
   )
 export const operatorVisible = (scope: NameScope, row: OperatorRow): boolean =>
-  visible(scope, row.namespace, (ns) =>
+  visible(routinePath(scope), row.namespace, (ns) =>
     scope.catalog
       .operatorsByName(row.name)
       .some((other) => other.namespace === ns && other.left === row.left && other.right === row.right),

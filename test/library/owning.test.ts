@@ -1,5 +1,6 @@
 /** A folder has one owner in a process: whoever else opens it there joins that one, and an attempt that fails leaves it free. */
-import { execFile } from 'node:child_process'
+
+import { execFile, fork } from 'node:child_process'
 import { once } from 'node:events'
 import {
   existsSync,
@@ -14,6 +15,7 @@ import {
 import { createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { promisify } from 'node:util'
 import { Worker } from 'node:worker_threads'
 import { expect, onTestFinished, test } from 'vitest'
@@ -170,3 +172,34 @@ test('a guest takes over the folder that it has opened, or none', async () => {
   await expect(late.query('TABLE t')).rejects.toMatchObject({ code: '58P01' })
   expect([one, other].map((each) => existsSync(join(each, 'data')))).toEqual([false, false])
 })
+
+test.each(['execute', 'pool.query'])(
+  "a host that waits for a guest's lock does not end meanwhile: %s",
+  async (call) => {
+    const [folder, program] = [temporaryFolder(), join(temporaryFolder(), 'host.mjs')]
+    writeFileSync(
+      program,
+      `import { once } from 'node:events'
+    import { Database } from ${LIBRARY}
+    const db = await Database.open(${JSON.stringify(folder)})
+    await db.execute('CREATE TABLE t AS SELECT 0 AS n; SET deadlock_timeout = 10')
+    process.send('open')
+    await once(process, 'message')
+    process.disconnect()
+    await db.${call}('UPDATE t SET n = n + 1')`,
+    )
+    const host = fork(program, { execArgv: [] })
+    onTestFinished(() => void host.kill())
+    const ended = once(host, 'exit')
+    await once(host, 'message')
+    const guest = await open(folder)
+    await guest.transaction(async (tx) => {
+      await tx.execute('UPDATE t SET n = n + 1')
+      host.send('go')
+      await expect.poll(() => tx.query('SELECT FROM pg_locks WHERE NOT granted'), { timeout: 10_000 }).toHaveLength(1)
+      await sleep(600)
+    })
+    expect(await ended).toEqual([0, null])
+    await expect.poll(() => guest.query('TABLE t')).toEqual([{ n: 2 }])
+  },
+)
