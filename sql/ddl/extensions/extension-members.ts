@@ -42,7 +42,7 @@ export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promis
   gatherings.set(editor, { extension, mark: editor.mark(), released: new Map() })
   try {
     await work()
-    recordMembers(ddl, extension)
+    recordMembers(ddl, extension, 0)
   } finally {
     session.runningExtension = outer?.extension
     if (outer === undefined) gatherings.delete(editor)
@@ -50,26 +50,25 @@ export async function gatherMembers(ddl: Ddl, extension: Oid, work: () => Promis
   }
 }
 
-/** While its script runs. `pg_depend` shows the members from then on. */
-export function recordMembers(ddl: Editing, extension: Oid): void {
+/** While its script runs: what the changes from `mark` on have made and dropped. `pg_depend` shows that from then on. */
+export function recordMembers(ddl: Editing, extension: Oid, mark: number): void {
   const { editor } = ddl
+  const [gone, made] = [goneIn(editor.changes.slice(mark)), gathered(ddl, extension, undefined, mark)]
   const row = rowOf(ddl, extension)
-  const gone = goneIn(editor.changes)
-  const kept = (row.members ?? []).filter(({ object }) => !gone.has(object))
-  const known = new Set(kept.map(({ object }) => object))
-  const made = gathered(ddl, extension).filter(({ object }) => !known.has(object))
-  if (made.length > 0 || kept.length !== row.members?.length)
-    editor.put('extension', { ...row, members: [...kept, ...made] })
+  if (gone.size === 0 && made.length === 0 && row.members !== undefined) return
+  const again = new Set(made.map(({ object }) => object))
+  const kept = (row.members ?? []).filter(({ object }) => !gone.has(object) && !again.has(object))
+  editor.put('extension', { ...row, members: [...kept, ...made] })
 }
 
 const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
   new Set(changes.filter(({ kind, row }) => kind in CLASSES && row === undefined).map(({ oid }) => oid))
 
 /** `only`: of this object alone. */
-function gathered(ddl: Editing, extension: Oid, only?: Oid): Members {
+function gathered(ddl: Editing, extension: Oid, only?: Oid, mark = 0): Members {
   const gathering = gatherings.get(ddl.editor)
   if (gathering?.extension !== extension) return []
-  const all = ddl.editor.changes.slice(gathering.mark)
+  const all = ddl.editor.changes.slice(Math.max(mark, gathering.mark))
   const released = new Set(all.map((change) => gathering.released.get(change)))
   const changes = all.filter(({ oid }) => only === undefined || oid === only)
   const gone = goneIn(changes)

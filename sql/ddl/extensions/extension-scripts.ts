@@ -12,7 +12,7 @@ import { sqlError } from '../../types/error.ts'
 import { PG_CATALOG } from '../../types/oids.ts'
 import { type Ddl, describe, roleOf } from '../context.ts'
 import { gatherMembers, isMember, recordMembers, rowOf } from './extension-members.ts'
-import { noteInitialRights, rightsChangedSince } from './initial-rights.ts'
+import { noteInitialRights, rightsChangedBy } from './initial-rights.ts'
 
 /** Other lines that begin with a backslash are inside of strings. */
 const FOR_PSQL = /^\\(echo|(quit|p?set|unset)\b).*$/gm
@@ -47,15 +47,11 @@ export async function runScripts(
   ])
   /** The script's statement that runs. What its routines make is a member at once, as they may look for it. */
   let own: Statement | undefined
-  let recorded = 0
-  const record = (): void => {
-    recordMembers(ddl, extension)
-    recorded = editor.mark()
-  }
+  /** An exception handler may have undone some of these since. */
+  const grants = new WeakSet<Change>()
   const afterDdl = (statement: Statement, mark: number): void => {
-    if (editor.own('extension', extension) === undefined) return
-    if ('GrantStmt' in statement.node) noteInitialRights(editor, extension, rightsChangedSince(editor, mark))
-    if (statement !== own) recordMembers(ddl, extension)
+    if ('GrantStmt' in statement.node) for (const change of editor.changes.slice(mark)) grants.add(change)
+    else if (statement !== own && editor.own('extension', extension) !== undefined) recordMembers(ddl, extension, mark)
   }
   const run = async (script: string): Promise<void> => {
     const source = script
@@ -63,17 +59,27 @@ export async function runScripts(
       .replaceAll('@extschema@', (mark) => (isRelocatable ? mark : pasted(schema, `extension "${name}" schema`)))
       .replaceAll('@extowner@', () => pasted(editor.role(roleOf(ddl))!.name, 'extension owner'))
       .replaceAll('MODULE_PATHNAME', `$libdir/${name}`)
+    const start = editor.mark()
+    let recorded = start
     for (const { node, text } of await parseQuery(source)) {
       if ('TransactionStmt' in node)
         throw sqlError('0A000', 'transaction control statements are not allowed within an extension script')
+      if (READING.some((tag) => tag in node)) {
+        recordMembers(ddl, extension, recorded)
+        recorded = editor.mark()
+      }
       const before = editor.mark()
-      if (before > recorded && READING.some((tag) => tag in node)) record()
       own = makeStatement(node, text, source, [])
       await session.runner.runInside(own, [], silentSink(session, 'an extension'))
       if (editor.own('extension', extension) === undefined)
         throw sqlError('55000', `cannot drop extension "${name}" because it is being modified`)
       if (isReplacing(node)) checkReplaced(ddl, extension, name, editor.changes.slice(before))
     }
+    noteInitialRights(
+      editor,
+      extension,
+      rightsChangedBy(editor.changes.slice(start).filter((change) => grants.has(change))),
+    )
   }
   for (const { version, text } of scripts) {
     const { isFixed: _, ...row } = rowOf(ddl, extension)

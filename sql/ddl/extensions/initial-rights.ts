@@ -5,7 +5,7 @@
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { InitialRights } from '../../catalog/catalog.ts'
 import { CLASS } from '../../catalog/classes.ts'
-import type { Editor } from '../../catalog/store/editor.ts'
+import type { Change, Editor } from '../../catalog/store/editor.ts'
 
 const CLASSES = {
   relation: CLASS.relation,
@@ -32,8 +32,8 @@ export function rightsOfObject(editor: Editor, classOid: Oid, object: Oid): read
   return kind === undefined ? [] : rightsOf(classOid, object, editor.own(kind, object))
 }
 
-export const rightsChangedSince = (editor: Editor, mark: number): readonly Rights[] =>
-  editor.changes.slice(mark).flatMap(({ kind, oid, old, row }) => {
+export const rightsChangedBy = (changes: readonly Change[]): readonly Rights[] =>
+  changes.flatMap(({ kind, oid, old, row }) => {
     if (!(kind in CLASSES)) return []
     const classOid = CLASSES[kind as Kind]
     const before = rightsOf(classOid, oid, old as Guarded | undefined)

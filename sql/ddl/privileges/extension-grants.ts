@@ -7,6 +7,7 @@ export function followExtensions(editor: Editor, mark: number): void {
   for (const change of editor.changes.slice(mark)) {
     if (change.kind !== 'extension') continue
     const { name, namespace } = (change.row ?? change.old) as ExtensionRow
+    if (change.row !== undefined && (change.old as ExtensionRow | undefined)?.namespace === namespace) continue
     for (const kind of ['function', 'type'] as const)
       for (const row of [...editor.ownAll(kind)]) {
         if (extensionOf(kind, row.oid)?.name !== name) continue
