@@ -17,6 +17,7 @@ import { reported } from './reported.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 import { parsersFor } from './values.ts'
 
+export type Places = Pick<Place, 'find'> & Partial<Pick<Place, 'noteVisit'>>
 type Connected = (error: Error | null, client?: pg.Client) => void
 
 /** What node-postgres says of a query that it has not sent. */
@@ -61,7 +62,7 @@ export class Client extends pg.Client implements Target {
   hasHeld: string | undefined
   /** Who has it goes on in another session when this one ends. */
   isReplaceable = false
-  readonly #place: Pick<Place, 'find'>
+  readonly #place: Places
   readonly #settings: DatabaseOptions['settings']
   #local: LocalConnection | undefined
   /** As it was last told. */
@@ -70,7 +71,7 @@ export class Client extends pg.Client implements Target {
   #last: Promise<Outcome> | undefined
   #isAtRest = false
 
-  constructor(place: Pick<Place, 'find'>, { user, database, vectors, settings }: DatabaseOptions) {
+  constructor(place: Places, { user, database, vectors, settings }: DatabaseOptions) {
     // A database that has moved lets in only who says this when connecting.
     const options = settings.get(MOVED_TO) === '' ? `-c ${MOVED_TO}=` : ''
     // What the environment says of servers is not about this one.
@@ -119,6 +120,7 @@ export class Client extends pg.Client implements Target {
       Object.assign(this, { connection: this.#local, query: queryWithoutSocket })
     } else {
       this.host = way.socket
+      this.once('connect', () => this.#place.noteVisit?.(this))
       Object.assign(this, { query: queryBySocket, end: endBySocket })
       // The store was opened with another's settings.
       const { connectionParameters: said } = this

@@ -3,9 +3,12 @@
  * the next session opens the store here, or finds who was quicker. A server that asks for the store gets it, between two of the
  * program's transactions.
  */
+import type { EventEmitter } from 'node:events'
 import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { sqlError } from '../../sql/types/error.ts'
 import { StoreLockedError } from '../config/config.ts'
+import { HeldFolder } from '../config/held-folder.ts'
 import { realPathOf } from '../config/real-path.ts'
 import { decline, type Refusal, visit } from '../listening/visitors.ts'
 import type { DatabaseOptions } from './config.ts'
@@ -27,7 +30,10 @@ type WhenIdle = (work: () => Promise<void>) => Promise<Refusal | undefined>
 
 export class Place {
   readonly #options: DatabaseOptions
-  #wasFound = false
+  /** In which the store was last found. */
+  #folder: HeldFolder | undefined
+  /** Sessions that are open in another process. */
+  #visits = 0
   #store: Store | undefined
   #looking: Promise<Way> | undefined
   #leaving: Promise<void> | undefined
@@ -44,15 +50,33 @@ export class Place {
   /** For each new session. */
   find(): Promise<Way> {
     if (this.#store !== undefined) return Promise.resolve({ store: this.#store })
-    this.#looking ??= this.#look()
-      .then((way) => {
-        this.#wasFound = true
-        return way
-      })
-      .finally(() => {
-        this.#looking = undefined
-      })
+    this.#looking ??= this.#look().finally(() => {
+      this.#looking = undefined
+    })
     return this.#looking
+  }
+
+  /** Of a session that has gone by a socket. */
+  noteVisit(session: EventEmitter): void {
+    this.#visits++
+    session.once('end', () => this.#visits--)
+  }
+
+  /** A restored store may have taken the place of the last one. But none is begun there, and no two are used at once. */
+  #requireOneStore(): void {
+    const { path } = this.#options
+    if (this.#folder?.isInPlace !== false) return
+    if (this.#visits > 0 || !existsSync(join(path, 'CURRENT')))
+      throw sqlError('58P01', `the folder ${path} was moved, deleted or replaced while its database was open`)
+  }
+
+  #found(way: Way): Way {
+    const { path } = this.#options
+    if (path === MEMORY || this.#folder?.isInPlace === true) return way
+    const before = this.#folder
+    this.#folder = new HeldFolder(path)
+    before?.close()
+    return way
   }
 
   async #look(): Promise<Way> {
@@ -63,16 +87,14 @@ export class Place {
     }
     for (const end = performance.now() + PATIENCE_MS; ;) {
       if (this.#isClosed) throw new Error('the database is closed')
-      // A new store would be begun there.
-      if (this.#wasFound && !existsSync(this.#options.path))
-        throw sqlError('58P01', `the folder ${this.#options.path} was moved or deleted while its database was open`)
+      this.#requireOneStore()
       try {
         this.#store = await openStore(this.#options, () => this.#leave())
-        return { store: this.#store }
+        return this.#found({ store: this.#store })
       } catch (error) {
         if (!(error instanceof StoreLockedError)) throw error
         const socket = await visit(this.#options.path, VISIT_MS)
-        if (socket !== undefined) return { socket }
+        if (socket !== undefined) return this.#found({ socket })
         if (performance.now() > end)
           throw new StoreLockedError(`${error.message}, which does not answer: is it stopped, or waiting for this one?`)
       }
@@ -100,6 +122,8 @@ export class Place {
     this.#isClosed = true
     await this.#leaving
     await this.#looking?.catch(() => {})
+    this.#folder?.close()
+    this.#folder = undefined
     await this.#store?.close(graceMs)
   }
 }

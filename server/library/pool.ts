@@ -13,10 +13,9 @@ import pg from 'pg'
 import { sqlError } from '../../sql/types/error.ts'
 import type { Refusal } from '../listening/visitors.ts'
 import { Aside } from './aside.ts'
-import { Client } from './client.ts'
+import { Client, type Places } from './client.ts'
 import type { DatabaseOptions } from './config.ts'
 import { TRANSACTION } from './local-connection.ts'
-import type { Place } from './place.ts'
 import { reported } from './reported.ts'
 import type { Outcome, Target, Values } from './runner.ts'
 
@@ -64,7 +63,7 @@ export class Pool extends pg.Pool implements Target {
   #starving: NodeJS.Timeout | undefined
   #releases = 0
 
-  constructor(place: Pick<Place, 'find'>, options: DatabaseOptions) {
+  constructor(place: Places, options: DatabaseOptions) {
     super({
       Client: Client.bind(undefined, place, options),
       max: options.sessions,

@@ -12,19 +12,15 @@
  *     visitors/server-PID   a server has it, and will not leave
  */
 import {
-  closeSync,
   existsSync,
   type FSWatcher,
-  fstatSync,
   lstatSync,
   mkdirSync,
-  openSync,
   readdirSync,
   readFileSync,
   readlinkSync,
   realpathSync,
   rmSync,
-  statSync,
   watch,
   writeFileSync,
 } from 'node:fs'
@@ -38,6 +34,7 @@ import { setAside } from '../../storage/engine/others-files.ts'
 import { parseHba } from '../auth/hba.ts'
 import { VISITORS } from '../cluster/store/pieces.ts'
 import { StoreLockedError } from '../config/config.ts'
+import { HeldFolder } from '../config/held-folder.ts'
 import type { Log } from '../monitoring/log.ts'
 import { createListener, type Listener } from './listener.ts'
 import { isAnotherProcess } from './processes.ts'
@@ -75,11 +72,9 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
   const doors: Door[] = []
   let opening: Promise<void> | undefined
   let watcher: FSWatcher | undefined
-  let held: number | undefined
+  let held: HeldFolder | undefined
   // Another store may have taken this one's place.
-  const isOwn = (): boolean =>
-    held === undefined ||
-    fstatSync(held, { bigint: true }).ino === ifThere(() => statSync(folder, { bigint: true }))?.ino
+  const isOwn = (): boolean => held?.isInPlace !== false
   const open = async (): Promise<void> => {
     // A socket may be removed, as by a cleaner of temporary files. Those who came in by it stay.
     const last = doors.at(-1)
@@ -97,7 +92,7 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
   try {
     if (!clearAway(folder)) log.error(`the store needs the name ${folder}: what had it is ${setAside(folder)} now`)
     mkdirSync(folder, { mode: 0o700 })
-    held = openSync(folder, 'r')
+    held = new HeldFolder(folder)
     watcher = watch(folder, { persistent: false }, (_, name) => {
       if (name === 'knock') knocked()
       if (name === 'leave') leave?.()
@@ -114,7 +109,7 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     await opening
     await Promise.all(doors.map(({ listener }) => listener.close(graceMs)))
     if (isOwn()) clearAway(folder)
-    if (held !== undefined) closeSync(held)
+    held?.close()
   }
   return {
     hasGuests: () => doors.some(({ listener }) => listener.connections > 0),

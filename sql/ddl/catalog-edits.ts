@@ -94,6 +94,8 @@ const DESCRIPTION = { objoid: 'oid', classoid: 'oid', objsubid: 'int4', descript
 /** An extension's script comments on all its functions at once. */
 async function insertComments(ddl: Ddl, { cols, selectStmt }: InsertStmt): Promise<number> {
   const columns = cols?.map((each) => ('ResTarget' in each ? each.ResTarget.name! : '')) ?? Object.keys(DESCRIPTION)
+  const unknown = columns.find((name) => !Object.hasOwn(DESCRIPTION, name))
+  if (unknown !== undefined) throw sqlError('42703', `column "${unknown}" of relation "pg_description" does not exist`)
   const given = { subquery: selectStmt!, alias: { aliasname: 'given', colnames: names(...columns) } }
   const targets = Object.entries(DESCRIPTION).map(([name, type]) => cast(columnOf('given', name), type))
   const rows = await find(ddl, 'pg_description', targets, [{ RangeSubselect: given }])

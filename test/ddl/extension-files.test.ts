@@ -415,3 +415,16 @@ ${initial}
     'table secret|{me=arwdDxt/me,=r/me}',
   ])
 })
+
+test('what a script has granted stays known when the role that ran it is dropped', async () => {
+  const text = await run(`
+CREATE ROLE installer SUPERUSER;
+SET ROLE installer;
+CREATE EXTENSION guarded;
+RESET ROLE;
+REASSIGN OWNED BY installer TO current_user;
+DROP ROLE installer;
+SELECT replace(initprivs::text, current_user, 'me') FROM pg_init_privs WHERE objoid = 'secret'::regclass AND objsubid = 0;
+`)
+  expect(text).toContain('\n{=r/me}\n')
+})

@@ -203,3 +203,18 @@ test.each(['execute', 'pool.query'])(
     await expect.poll(() => guest.query('TABLE t')).toEqual([{ n: 2 }])
   },
 )
+
+test('a guest uses a store that has replaced its own only when that one is closed', async () => {
+  const [folder, restored] = [join(temporaryFolder(), 'data'), temporaryFolder()]
+  const other = await open(restored)
+  await other.execute("CREATE TABLE t AS SELECT 'restored' AS store")
+  await other.close()
+  const [host, guest] = [await open(folder), await open(folder)]
+  await guest.execute("CREATE TABLE t AS SELECT 'first' AS store")
+  renameSync(folder, `${folder}.old`)
+  renameSync(restored, folder)
+  const ask = () => guest.query('TABLE t').catch(({ code }) => code)
+  expect(await Promise.all([ask(), ask()])).toEqual([[{ store: 'first' }], '58P01'])
+  await host.close()
+  await expect.poll(ask).toEqual([{ store: 'restored' }])
+})

@@ -16,6 +16,10 @@ const KEPT_EVERY = 40_000
 const path = mkdtempSync(join(tmpdir(), 'alopex-passing-'))
 const store = openRocksEngine({ path })
 const span = { from: key('c'), to: key('d') }
+const whereabouts = new Whereabouts()
+whereabouts.setHoldings(RANGES)
+whereabouts.setApplied(RANGES[0]!.id, 1)
+const route = { ...RANGES[0]!, ...span, index: 1, lastId: 3, upTo: undefined }
 
 /** A few rows are there from 10 on. The others come at 20, change at 25, and go at 30. */
 beforeAll(async () => {
@@ -56,10 +60,22 @@ test.each([
   expect(rows).toHaveLength(given.versions ? 6 : 3)
   expect(rows).toEqual(scanned(store, { ...span, ...manner }))
 
-  const whereabouts = new Whereabouts()
-  whereabouts.setHoldings(RANGES)
-  whereabouts.setApplied(RANGES[0]!.id, 1)
-  const route = { ...RANGES[0]!, ...span, index: 1, lastId: 3, upTo: undefined }
   const first = answerRead(store, whereabouts, { kind: 'scan', route, manner, after: undefined, rows: 64 })
   expect(first).toHaveProperty('last.key')
+})
+
+test('a holder that is late leaves further spans for another read', () => {
+  const spans = [1, 2, 3].map((n) => ({ from: key(`c0${n}0`), to: key(`c0${n}1`) }))
+  const further = { route: { ...route, ...RANGES[0]! }, spans }
+  const first = { ...route, to: key('c0001') }
+  const read = {
+    kind: 'scan',
+    route: first,
+    manner: { at: timestamp(35) },
+    after: undefined,
+    rows: 64,
+    further,
+  } as const
+  expect(answerRead(store, whereabouts, read)).toHaveProperty('further.sizes.length', 3)
+  expect(answerRead(store, whereabouts, read, () => true)).toHaveProperty('further.sizes.length', 1)
 })

@@ -15,6 +15,8 @@ import type { CourierData, LineEnd, Order, Peer, Question, Reading, Reply, Repor
 
 /** How often a copy that is behind is looked at. */
 const AGAIN_MS = 1
+/** For the many spans of one read: each may be full of deleted rows. */
+const SPANS_MS = 50
 /** How often the others are told that the main thread reads. */
 const READING_MS = 100
 
@@ -84,7 +86,8 @@ export async function serveCourier(): Promise<void> {
 
 function answerOrRefusal(engine: Engine, whereabouts: Whereabouts, read: Read): Reply['answer'] {
   try {
-    const answer = answerRead(engine, whereabouts, read)
+    const until = performance.now() + SPANS_MS
+    const answer = answerRead(engine, whereabouts, read, () => performance.now() > until)
     if (answer !== undefined) return answer
   } catch (error) {
     if (error instanceof EngineError) return `cannot read its store (${error.message})`

@@ -8,7 +8,7 @@ import { isSharedClass } from '../classes.ts'
 import { namedByOid } from '../descriptors/named-objects.ts'
 import { defaultText, expressionText, storedText, systemScope } from '../print/deparse.ts'
 import { isStandard } from '../print/routine-text.ts'
-import { rolesIn } from '../privileges/acl.ts'
+import { parseAclItem, printAclItem } from '../privileges/acl.ts'
 import type { CatalogView } from '../store/view.ts'
 import { DEFAULT_PARSER } from '../types/text-search.ts'
 import { FOREIGN_ROWS } from './virtual-foreign.ts'
@@ -433,14 +433,17 @@ export const OBJECT_ROWS: Readonly<Record<string, RowSource>> = {
   pg_shdescription: sharedDescriptionRows,
   pg_extension: extensionRows,
   *pg_init_privs(view) {
-    // A dump could not name a role that has been dropped.
-    const isWhole = (item: string): boolean =>
-      rolesIn([item]).every((role) => role === 0 || view.role(role) !== undefined)
-    for (const { members = [], granted = [] } of view.extensions()) {
+    for (const { members = [], granted = [], owner } of view.extensions()) {
+      // A dump could not name a role that has been dropped.
+      const withoutDropped = (text: string): string[] => {
+        const item = parseAclItem(text)
+        if (item.grantee !== 0 && view.role(item.grantee) === undefined) return []
+        return [view.role(item.grantor) === undefined ? printAclItem({ ...item, grantor: owner }) : text]
+      }
       const objects = new Set(members.map(({ object }) => object))
       for (const { classOid: classoid, object: objoid, sub: objsubid, acl } of granted)
         if (objects.has(objoid))
-          yield { objoid, classoid, objsubid, privtype: 'e', initprivs: aclValue(view, acl.filter(isWhole)) }
+          yield { objoid, classoid, objsubid, privtype: 'e', initprivs: aclValue(view, acl.flatMap(withoutDropped)) }
     }
   },
   *pg_parameter_acl(view) {

@@ -104,17 +104,22 @@ export function askInTurn(call: (node: NodeId, read: Read) => Answer | undefined
   })
 }
 
-/** Undefined: this store does not show what the read asks for. The answer has its own bytes. */
-export function answerRead(engine: Engine, whereabouts: Whereabouts, read: Read): Answer | undefined {
+/** Undefined: this store does not show what the read asks for. The answer has its own bytes. Once it `isLate`, further spans are left out. */
+export function answerRead(
+  engine: Engine,
+  whereabouts: Whereabouts,
+  read: Read,
+  isLate = (): boolean => false,
+): Answer | undefined {
   for (;;) {
     const { losses } = whereabouts
     if (!routesOf(read).every((route) => whereabouts.has(route))) return undefined
-    const answer = answerOf(engine, read)
+    const answer = answerOf(engine, read, isLate)
     if (whereabouts.losses === losses) return answer
   }
 }
 
-function answerOf(engine: Engine, read: Read): Answer {
+function answerOf(engine: Engine, read: Read, isLate: () => boolean): Answer {
   switch (read.kind) {
     case 'key': {
       const newest = newestIn(engine, read.route, read.key)
@@ -125,7 +130,7 @@ function answerOf(engine: Engine, read: Read): Answer {
     case 'keys':
       return getSome(engine, read)
     case 'scan':
-      return scanAll(engine, read)
+      return scanAll(engine, read, isLate)
     case 'changed':
       return { isChanged: isChanged(engine, read.route, read.after) }
     case 'size':
@@ -182,14 +187,14 @@ function isChanged(engine: Engine, { from, to, upTo }: Route, after: Timestamp):
   }
 }
 
-function scanAll(engine: Engine, read: ScanRead): Answers['scan'] {
+function scanAll(engine: Engine, read: ScanRead, isLate: () => boolean): Answers['scan'] {
   const first = scanSome(engine, read, ANSWER_BYTES)
   if (read.further === undefined) return first
   const { route, spans } = read.further
   const wholes: Answers['scan'][] = []
   let [rows, bytes] = [read.rows - first.count, ANSWER_BYTES - first.rows.length]
   for (const span of first.last === undefined ? spans : []) {
-    if (rows <= 0) break
+    if (rows <= 0 || (wholes.length > 0 && isLate())) break
     const next = scanSome(engine, { ...read, route: { ...route, ...span }, after: undefined, rows }, bytes)
     if (next.last !== undefined) break
     wholes.push(next)
