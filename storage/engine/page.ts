@@ -133,3 +133,7 @@ export class PageBuilder implements Page {
     this.buffer = grown
   }
 }
+
+/** No row, but where a scan that `rests` has come to. */
+export const isRest = (buffer: Buffer, o: number): boolean =>
+  valueBytes(buffer, o) === 0 && rowTimestamp(buffer, o) === 0

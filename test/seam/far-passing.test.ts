@@ -3,6 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
+import { middleOf } from '../../server/cluster/placement/survey.ts'
 import type { Engine, ScanOptions } from '../../storage/engine/engine.ts'
 import { rowsOf } from '../../storage/engine/page.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
@@ -78,4 +79,12 @@ test('a holder that is late leaves further spans for another read', () => {
   } as const
   expect(answerRead(store, whereabouts, read)).toHaveProperty('further.sizes.length', 3)
   expect(answerRead(store, whereabouts, read, () => true)).toHaveProperty('further.sizes.length', 1)
+})
+
+test('who looks for the middle of a range lets its node go on among deleted rows', async () => {
+  let hasGoneOn = false
+  setImmediate(() => (hasGoneOn = true))
+  expect(await middleOf(() => store, { from: key('c002'), to: key('c04') }, 1)).toBeUndefined()
+  expect(hasGoneOn).toBe(true)
+  expect(await middleOf(() => store, span, 1)).toBe('c081000')
 })

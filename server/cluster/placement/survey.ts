@@ -5,9 +5,10 @@
 import { setImmediate as pause } from 'node:timers/promises'
 import type { Mesh } from '../../../replication/transport/mesh.ts'
 import type { Engine } from '../../../storage/engine/engine.ts'
-import { nextRow, rowKey } from '../../../storage/engine/page.ts'
+import { isRest, nextRow, rowKey } from '../../../storage/engine/page.ts'
 import { type Key, type NodeId, timestamp } from '../../../storage/keys/brand.ts'
 import { between, type KeySpan } from '../../../storage/keys/map.ts'
+import { keyBehind } from '../../../storage/router/far/reads.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Roster } from '../members/roster.ts'
 
@@ -96,17 +97,17 @@ export class Survey {
   }
 }
 
-export async function middleOf(
-  engineNow: () => Engine | undefined,
-  span: KeySpan,
-  bytesMin: number,
-): Promise<Key | undefined> {
+type EngineNow = SurveyOptions['engine']
+type Sized = readonly [key: Key, bytes: number]
+
+export async function middleOf(engineNow: EngineNow, span: KeySpan, bytesMin: number): Promise<Key | undefined> {
   const keys: Key[] = []
   const before: number[] = []
   let bytes = 0
-  for (let engine = engineNow(); engine !== undefined; await pause(), engine = engineNow()) {
-    const from = keys.length === 0 ? span.from : (`${keys.at(-1)}\0` as Key)
-    const rows = rowsFrom(engine, { from, to: span.to }, PAGE_ROWS)
+  for (; ; await pause()) {
+    const from = keys.length === 0 ? span.from : keyBehind(keys.at(-1)!)
+    const rows = await rowsFrom(engineNow, { from, to: span.to }, PAGE_ROWS)
+    if (rows === undefined) return undefined
     for (const [key, size] of rows) {
       keys.push(key)
       before.push(bytes)
@@ -115,14 +116,15 @@ export async function middleOf(
     if (rows.length > 0 && bytes < READ_BYTES) continue
     if (rows.length === 0 && bytes < bytesMin) return undefined
     const read = keys[before.findIndex((sum) => 2 * sum >= bytes)] ?? keys.at(-1)
-    const estimated = rows.length > 0 ? estimatedMiddle(engine, { from: keys[0]!, to: span.to }) : undefined
+    const estimated = rows.length > 0 ? await estimatedMiddle(engineNow, { from: keys[0]!, to: span.to }) : undefined
     const middle = (estimated !== undefined && estimated > read! ? estimated : read)?.slice(0, CUT_BYTES_MAX) as Key
     return middle > keys[0]! ? middle : undefined
   }
-  return undefined
 }
 
-function estimatedMiddle(engine: Engine, { from, to }: KeySpan): Key | undefined {
+async function estimatedMiddle(engineNow: EngineNow, { from, to }: KeySpan): Promise<Key | undefined> {
+  const engine = engineNow()
+  if (engine === undefined) return undefined
   const all = engine.approximateBytes(from, to)
   let [low, high] = [from, to]
   for (let halvings = 0; halvings < HALVINGS_MAX; halvings++) {
@@ -132,19 +134,28 @@ function estimatedMiddle(engine: Engine, { from, to }: KeySpan): Key | undefined
     else low = key
     if (share >= 0.45 && share <= 0.55) break
   }
-  return rowsFrom(engine, { from: low, to }, 1)[0]?.[0]
+  return (await rowsFrom(engineNow, { from: low, to }, 1))?.[0]?.[0]
 }
 
-function rowsFrom(engine: Engine, span: KeySpan, count: number): readonly (readonly [key: Key, bytes: number])[] {
-  const rows: (readonly [Key, number])[] = []
-  const scanner = engine.scan({ ...span, at: NEWEST })
-  try {
-    let page = scanner.next(count)
-    while (page?.count === 0) page = scanner.next(count)
-    for (let at = 0; page !== undefined && at < page.bytes; at = nextRow(page.buffer, at))
-      rows.push([rowKey(page.buffer, at), nextRow(page.buffer, at) - at])
-  } finally {
-    scanner.close()
+/** The first few. It pauses among deleted ones: a leader that is silent for long counts as gone. Undefined: the store has gone. */
+async function rowsFrom(
+  engineNow: EngineNow,
+  { from, to }: KeySpan,
+  count: number,
+): Promise<readonly Sized[] | undefined> {
+  for (let engine = engineNow(); engine !== undefined; await pause(), engine = engineNow()) {
+    const rows: Sized[] = []
+    const scanner = engine.scan({ from, to, at: NEWEST, rests: true })
+    try {
+      let page = scanner.next(count)
+      while (page?.count === 0) page = scanner.next(count)
+      for (let at = 0; page !== undefined && at < page.bytes; at = nextRow(page.buffer, at))
+        if (isRest(page.buffer, at)) from = keyBehind(rowKey(page.buffer, at))
+        else rows.push([rowKey(page.buffer, at), nextRow(page.buffer, at) - at])
+      if (page === undefined || rows.length > 0) return rows
+    } finally {
+      scanner.close()
+    }
   }
-  return rows
+  return undefined
 }

@@ -3,7 +3,7 @@
  * and nothing is kept between two: any holder can take the next page of a scan.
  */
 import type { Engine, Page, Scanner, ScanOptions } from '../../engine/engine.ts'
-import { nextRow, rowKey, rowTimestamp, valueBytes } from '../../engine/page.ts'
+import { isRest, nextRow, rowKey, rowTimestamp, valueBytes } from '../../engine/page.ts'
 import { type Key, type NodeId, type Timestamp, timestamp } from '../../keys/brand.ts'
 import type { KeySpan } from '../../keys/map.ts'
 import type { Route, Whereabouts } from '../whereabouts.ts'
@@ -221,12 +221,12 @@ function scanSome(engine: Engine, { route, manner, after, rows }: ScanRead, room
       if (page === undefined) return { rows: Buffer.concat(parts), count }
       const place = placeOfLast(page)
       const last = positionAt(page.buffer, place)
-      const isRest = last.at === 0 && valueBytes(page.buffer, place) === 0
-      if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, isRest ? place : page.bytes))
-      count += page.count - Number(isRest)
+      const rests = isRest(page.buffer, place)
+      if (!manner.countOnly) parts.push(copyOf(page.buffer, 0, rests ? place : page.bytes))
+      count += page.count - Number(rests)
       bytes += page.bytes
       // Behind all versions of that key.
-      if (isRest) return { rows: Buffer.concat(parts), count, last: { ...last, at: manner.reverse ? NEWEST : FIRST } }
+      if (rests) return { rows: Buffer.concat(parts), count, last: { ...last, at: manner.reverse ? NEWEST : FIRST } }
       if (count >= rowsMax || bytes >= bytesMax) return { rows: Buffer.concat(parts), count, last }
     }
   } finally {
