@@ -67,8 +67,8 @@ export interface ScanOptions {
    */
   readonly valueBytes?: number | undefined
   /**
-   * No page may take long. After many keys that give no row, being deleted or newer, it may end with one of them as a deletion mark
-   * of timestamp 0, which is no row but tells how far the scan has come.
+   * No page may take long. After many keys that give no row, being deleted, purged or newer, it may end with one of them as a
+   * deletion mark of timestamp 0. That is no row, and ends the scan: another one has to go on behind that key.
    */
   readonly rests?: boolean
   /** The scan is one of these. Only for an `at` as `ahead` wants it. */

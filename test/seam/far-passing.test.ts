@@ -88,3 +88,28 @@ test('who looks for the middle of a range lets its node go on among deleted rows
   expect(hasGoneOn).toBe(true)
   expect(await middleOf(() => store, span, 1)).toBe('c081000')
 })
+
+test.each([
+  { prefix: 'e' },
+  { prefix: 'f', reverse: true },
+  { prefix: 'g', versions: true },
+  { prefix: 'h', versions: true, reverse: true },
+])('it answers in between among versions that have just been purged: %o', async ({ prefix, ...given }) => {
+  const purged = { from: key(prefix), to: key(`${prefix}z`) }
+  const keyOf = (n: number) => key(`${prefix}${String(n).padStart(6, '0')}`)
+  const [puts, purges] = [store.createBatch(), store.createBatch()]
+  for (let n = 0; n < ROWS / 2; n++)
+    for (const at of [10, 20].map(timestamp)) {
+      puts.put(keyOf(n), at, Buffer.from(`${n}.${at}`))
+      // Of one row the newer version stays, of one the older, of two both.
+      if (n % KEPT_EVERY !== 1000 && n !== 1500 * at) purges.purge(keyOf(n), at)
+    }
+  await store.write(puts, 'buffered')
+  await store.write(purges, 'buffered')
+  const manner = { ...given, at: timestamp(35) }
+  const first = { kind: 'scan', route: { ...route, ...purged }, manner, after: undefined, rows: 64 } as const
+  expect(answerRead(store, whereabouts, first)).toHaveProperty('last.key')
+  const rows = scanned(heldElsewhere(store), { ...purged, ...manner })
+  expect(rows).toHaveLength(given.versions ? 6 : 4)
+  expect(rows).toEqual(scanned(store, { ...purged, ...manner }))
+})

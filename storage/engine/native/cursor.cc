@@ -91,7 +91,7 @@ rocksdb::Iterator* FreshIterator::Use(const Slice& from, const Slice& to) {
     }
     super_version_ = SuperVersion(*store_, family_);
     if (family_ == kData && kind_ != Kind::kWalk) {
-      iterator_ = NewLeapingIterator(store_.get(), options);
+      iterator_ = NewLeapingIterator(store_.get(), options, &rest_);
     } else {
       iterator_.reset(store_->db()->NewIterator(options, store_->family(family_)));
     }
@@ -180,6 +180,7 @@ bool Cursor::IsMostlyKept() const { return narrow_ && narrow_->is_mostly_kept();
 
 void Cursor::Start(const SpanOptions& options) {
   End();
+  *iterator_.rest() = {options.rests};
   if (options.is_narrow) {
     narrow_ = std::make_unique<NarrowScan>(stretches_, &iterator_, options);
     return;
@@ -232,6 +233,13 @@ Status Cursor::Fill(uint32_t rows, PageOut* page) {
     FillForward(rows, page);
   }
   if (it_->Valid()) return Status::OK();
+  // In a page of its own: the one before may have ended with a rest too.
+  size_t size;
+  std::string& behind = iterator_.rest()->behind;
+  if (!behind.empty() && page->count == 0 && Place(page, behind, 0, Slice(), &size)) {
+    Keep(page, size);
+    behind.clear();
+  }
   const Status status = it_->status();
   if (!status.ok()) iterator_.Drop();
   return status;

@@ -32,6 +32,7 @@ class FreshIterator {
   // Other bounds for the next seek of the iterator as it is (span iterators only).
   void SetBounds(const Slice& from, const Slice& to);
   uint64_t epoch() const { return epoch_; }
+  Rest* rest() { return &rest_; }
   // After an error: the next use begins with a new iterator.
   void Drop() { iterator_.reset(); }
   // Lets go of memtables and files that are otherwise dead, if there are newer ones.
@@ -44,6 +45,7 @@ class FreshIterator {
   bool fills_cache_;
   std::string from_, to_;
   Slice from_slice_, to_slice_;
+  Rest rest_;
   std::unique_ptr<rocksdb::Iterator> iterator_;
   uint64_t sequence_ = 0, epoch_ = 0, super_version_ = 0;
 };

@@ -1,5 +1,7 @@
 #include "gaps.h"
 
+#include <utility>
+
 #include "cursor.h"
 
 namespace alopex {
@@ -10,6 +12,7 @@ namespace {
 constexpr uint64_t kEntriesOfStop = 32;
 constexpr uint32_t kStopsMin = 2;      // a shorter gap is not worth keeping
 constexpr uint32_t kStopsUntold = 64;  // a long one is told in parts: a write may come before its end
+constexpr uint32_t kStopsOfRest = 1024;
 constexpr size_t kGapsMax = 8192;
 
 // The next stored key that there can be.
@@ -23,8 +26,9 @@ std::string After(const Slice& stored) {
 
 class LeapingIterator final : public rocksdb::Iterator {
  public:
-  LeapingIterator(Store* store, const rocksdb::ReadOptions& options)
+  LeapingIterator(Store* store, const rocksdb::ReadOptions& options, Rest* rest)
       : store_(store),
+        rest_(rest),
         begin_(options.iterate_lower_bound),
         end_(options.iterate_upper_bound),
         sees_all_files_(!options.table_filter),
@@ -97,8 +101,13 @@ class LeapingIterator final : public rocksdb::Iterator {
         inner_->SeekForPrev(at);
       }
       if (!HasStopped()) break;
-      at = Property("rocksdb.iterator.internal-key");
+      const std::string before = std::exchange(at, Property("rocksdb.iterator.internal-key"));
       if (++stops % kStopsUntold == 0 && may_tell) may_tell = tell();
+      if (rest_ == nullptr || !rest_->is_wanted || ++rest_->stops < kStopsOfRest) continue;
+      if (UserKey(before) == UserKey(first) || UserKey(before) == UserKey(at)) continue;
+      rest_->behind = UserKey(before).ToString();
+      status_ = Status::OK();
+      break;
     }
     if (may_tell && stops + has_leapt >= kStopsMin) tell();
   }
@@ -110,6 +119,7 @@ class LeapingIterator final : public rocksdb::Iterator {
   }
 
   Store* const store_;
+  Rest* const rest_;
   const Slice *const begin_, *const end_;
   const bool sees_all_files_;
   uint64_t sequence_;  // read before the inner one takes its own
@@ -120,9 +130,9 @@ class LeapingIterator final : public rocksdb::Iterator {
 
 }  // namespace
 
-std::unique_ptr<rocksdb::Iterator> NewLeapingIterator(Store* store, rocksdb::ReadOptions options) {
+std::unique_ptr<rocksdb::Iterator> NewLeapingIterator(Store* store, rocksdb::ReadOptions options, Rest* rest) {
   options.max_skippable_internal_keys = kEntriesOfStop;
-  return std::make_unique<LeapingIterator>(store, options);
+  return std::make_unique<LeapingIterator>(store, options, rest);
 }
 
 class Gaps::Cutter final : public rocksdb::WriteBatch::Handler {

@@ -59,7 +59,14 @@ class Gaps {
   bool is_writing_ = false;
 };
 
-// An iterator over versioned keys that leaps over gaps. It needs a bound in each direction that it goes.
-std::unique_ptr<rocksdb::Iterator> NewLeapingIterator(Store* store, rocksdb::ReadOptions options);
+// Where it is wanted, an iterator that has stepped over many purged entries ends early, behind the last of a user key's.
+struct Rest {
+  bool is_wanted = false;
+  uint32_t stops = 0;
+  std::string behind;  // that key, once it has ended so
+};
+
+// An iterator over versioned keys that leaps over gaps. It needs a bound in each direction that it goes. `rest` outlives it.
+std::unique_ptr<rocksdb::Iterator> NewLeapingIterator(Store* store, rocksdb::ReadOptions options, Rest* rest = nullptr);
 
 }  // namespace alopex
