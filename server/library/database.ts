@@ -40,7 +40,13 @@ export class Database extends Runner {
     const { options } = typeof where === 'string' ? Config.default().path(where) : where
     const place: Place = new Place(options, (work) => pool.whenIdle(work))
     const pool = new Pool(place, options)
-    await place.find()
+    try {
+      await place.find()
+    } catch (error) {
+      // The store may have been opened by then.
+      await place.close(0)
+      throw error
+    }
     return new Database(pool, place)
   }
 

@@ -83,7 +83,7 @@ export class Place {
     if (this.#hasLeft) {
       this.#hasLeft = false
       const socket = await visit(this.#options.path, LEFT_MS)
-      if (socket !== undefined) return { socket }
+      if (socket !== undefined) return this.#found({ socket })
     }
     for (const end = performance.now() + PATIENCE_MS; ;) {
       if (this.#isClosed) throw new Error('the database is closed')

@@ -67,7 +67,7 @@ export interface ScanOptions {
    */
   readonly valueBytes?: number | undefined
   /**
-   * No page may take long. After many keys that give no row, being deleted, purged or newer, it may end with one of them as a
+   * After many keys that give no row, being deleted, purged or newer, a page may end with one of them as a
    * deletion mark of timestamp 0. That is no row, and ends the scan: another one has to go on behind that key.
    */
   readonly rests?: boolean
