@@ -41,6 +41,7 @@ async function openFolder({ path, settings }: DatabaseOptions, leave: () => void
   const { database, flush, close } = await openTopology(config, log, new ServerConfiguration(config, log))
   const visitors = receiveVisitors(resolve(path), database, log, leave)
   const wakefulness = new Wakefulness(visitors.hasGuests)
+  visitors.onGuest = wakefulness.look
   return {
     database,
     wakefulness,

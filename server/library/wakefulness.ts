@@ -8,14 +8,18 @@ const LOOK_MS = 200
 
 export class Wakefulness {
   readonly #timer: NodeJS.Timeout
+  readonly #hasGuests: () => boolean
   #waiting = 0
 
-  /** A statement that only waits for the program itself would do so for ever: without guests it keeps nothing running. */
   constructor(hasGuests: () => boolean) {
-    this.#timer = setInterval(() => {
-      if (this.#waiting > 0 && hasGuests()) this.#timer.ref()
-      else this.#timer.unref()
-    }, LOOK_MS).unref()
+    this.#hasGuests = hasGuests
+    this.#timer = setInterval(this.look, LOOK_MS).unref()
+  }
+
+  /** A statement that only waits for the program itself would do so for ever: without guests it keeps nothing running. */
+  readonly look = (): void => {
+    if (this.#waiting > 0 && this.#hasGuests()) this.#timer.ref()
+    else this.#timer.unref()
   }
 
   /** A statement waits. */

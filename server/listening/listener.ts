@@ -52,6 +52,8 @@ export interface ListenerOptions {
   readonly pump?: boolean
   /** For visitors: the process may end though they are connected, and they are told what they would lose then. */
   readonly isBackground?: boolean
+  /** A client has come, and is counted in `connections`. */
+  readonly onClient?: () => void
 }
 
 export type ListenAddress = { readonly host: string; readonly port: number } | { readonly path: string }
@@ -93,6 +95,7 @@ class PgListener implements Listener {
   readonly #messageBytesMax: number | undefined
   readonly #pump: boolean
   readonly #isBackground: boolean
+  readonly #onClient: (() => void) | undefined
   readonly #connectionsMax: number
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
@@ -108,6 +111,7 @@ class PgListener implements Listener {
     this.#messageBytesMax = options.messageBytesMax
     this.#connectionsMax = options.connectionsMax ?? Number.POSITIVE_INFINITY
     this.#isBackground = options.isBackground === true
+    this.#onClient = options.onClient
     // Sockets that the pump reads hold the process.
     this.#pump = options.pump !== false && !this.#isBackground && pumpIsBuilt()
     if (!this.#isBackground && options.pump !== false && !this.#pump)
@@ -138,6 +142,7 @@ class PgListener implements Listener {
     if (this.#closing) throw sqlError('57P03', 'the database system is shutting down')
     if (this.#slots >= this.#maxConnections()) throw tooMany()
     this.#slots++
+    this.#onClient?.()
     this.#sockets.add(wire.socket)
     wire.socket.once('close', () => {
       this.#sockets.delete(wire.socket)
@@ -293,6 +298,7 @@ class PgListener implements Listener {
     if (start.negotiate) messages.negotiateProtocolVersion(output.to, PROTOCOL_VERSION, start.unknownOptions)
     if (this.#slots >= this.#maxConnections()) throw tooMany()
     this.#slots++
+    this.#onClient?.()
     client.slot = true
 
     handshake.reader.framing = 'password'

@@ -62,6 +62,8 @@ interface Standpoint {
 
 export interface Host {
   hasGuests(): boolean
+  /** Is called when one has come. */
+  onGuest?: () => void
   /** Those that were let in are sent away; a statement that runs has so long to finish. */
   close(graceMs: number): Promise<void>
 }
@@ -78,7 +80,8 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
   const open = async (): Promise<void> => {
     // A socket may be removed, as by a cleaner of temporary files. Those who came in by it stay.
     const last = doors.at(-1)
-    if (isOwn() && (last === undefined || !existsSync(last.socket))) doors.push(await openDoor(folder, database, log))
+    if (isOwn() && (last === undefined || !existsSync(last.socket)))
+      doors.push(await openDoor(folder, database, log, () => host.onGuest?.()))
   }
   const knocked = (): void => {
     opening ??= open()
@@ -111,10 +114,11 @@ export function receiveVisitors(store: string, database: Database, log: Log, lea
     if (isOwn()) clearAway(folder)
     held?.close()
   }
-  return {
+  const host: Host = {
     hasGuests: () => doors.some(({ listener }) => listener.connections > 0),
     close: (graceMs) => (closing ??= close(graceMs)),
   }
+  return host
 }
 
 const CLEARINGS_MAX = 100
@@ -141,11 +145,11 @@ interface Door {
   readonly socket: string
 }
 
-async function openDoor(folder: string, database: Database, log: Log): Promise<Door> {
+async function openDoor(folder: string, database: Database, log: Log, onClient: () => void): Promise<Door> {
   const real = realpathSync(folder)
   const place = holdsSocket(real) ? real : await mkdtemp(join(tmpdir(), 'alopex-'))
   const hba = parseHba('local all all trust', folder)
-  const listener = createListener({ database, log, hba, isBackground: true })
+  const listener = createListener({ database, log, hba, isBackground: true, onClient })
   const socket = join(place, SOCKET)
   await listener.listen({ path: socket })
   try {

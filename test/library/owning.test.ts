@@ -204,6 +204,35 @@ test.each(['execute', 'pool.query'])(
   },
 )
 
+test('a host stays for a guest that comes while it waits', async () => {
+  const [folder, program] = [temporaryFolder(), join(temporaryFolder(), 'host.mjs')]
+  writeFileSync(
+    program,
+    `import { once } from 'node:events'
+    import { setTimeout as sleep } from 'node:timers/promises'
+    import { Database } from ${LIBRARY}
+    const db = await Database.open(${JSON.stringify(folder)})
+    await db.execute('CREATE TABLE t AS SELECT 0 AS n; SELECT pg_advisory_lock(1)')
+    const waiting = db.pool.query('SELECT pg_advisory_xact_lock(1); UPDATE t SET n = 1')
+    await sleep(500)
+    process.send('waits')
+    await once(process, 'message')
+    process.disconnect()
+    await waiting`,
+  )
+  const host = fork(program, { execArgv: [] })
+  onTestFinished(() => void host.kill())
+  const ended = once(host, 'exit')
+  await once(host, 'message')
+  const guest = await open(folder)
+  await guest.query('SELECT')
+  host.send('go')
+  await sleep(600)
+  await guest.query(`SELECT pg_terminate_backend(pid) FROM pg_locks WHERE locktype = 'advisory' AND granted`)
+  expect(await ended).toEqual([0, null])
+  await expect.poll(() => guest.query('TABLE t')).toEqual([{ n: 1 }])
+})
+
 test('a guest uses a store that has replaced its own only when that one is closed', async () => {
   const [folder, restored] = [join(temporaryFolder(), 'data'), temporaryFolder()]
   const other = await open(restored)
