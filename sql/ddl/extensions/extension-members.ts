@@ -6,7 +6,7 @@ import type { AlterExtensionContentsStmt } from '@pgsql/types'
 import type { Oid } from '../../../storage/keys/brand.ts'
 import { FIRST_USER_OID } from '../../catalog/builtin/bootstrap.ts'
 import type { ExtensionRow } from '../../catalog/catalog.ts'
-import { CLASS } from '../../catalog/classes.ts'
+import { CLASS, CLASS_OF } from '../../catalog/classes.ts'
 import { membersOf } from '../../catalog/extensions/extension-home.ts'
 import { isTemporarySchema } from '../../catalog/names.ts'
 import type { Change } from '../../catalog/store/editor.ts'
@@ -62,7 +62,7 @@ export function recordMembers(ddl: Editing, extension: Oid, mark: number): void 
 }
 
 const goneIn = (changes: readonly Change[]): ReadonlySet<Oid> =>
-  new Set(changes.filter(({ kind, row }) => kind in CLASSES && row === undefined).map(({ oid }) => oid))
+  new Set(changes.filter(({ kind, row }) => KINDS.has(kind) && row === undefined).map(({ oid }) => oid))
 
 /** `only`: of this object alone. */
 function gathered(ddl: Editing, extension: Oid, only?: Oid, mark = 0): Members {
@@ -114,28 +114,27 @@ const holds = (ddl: Editing, extension: ExtensionRow, classOid: Oid, object: Oid
   membersOf(extension.name).some((each) => each[0] === classOid && each[1] === object) ||
   (classOid === CLASS.function && ddl.editor.function(object)?.extension === extension.oid)
 
-const CLASSES: Partial<Record<Change['kind'], (typeof CLASS)[keyof typeof CLASS]>> = {
-  relation: CLASS.relation,
-  type: CLASS.type,
-  function: CLASS.function,
-  operator: CLASS.operator,
-  cast: CLASS.cast,
-  collation: CLASS.collation,
-  namespace: CLASS.namespace,
-  'event-trigger': CLASS.eventTrigger,
-  'search-configuration': CLASS.tsConfig,
-  'search-dictionary': CLASS.tsDict,
-  'foreign-data-wrapper': CLASS.wrapper,
-  'foreign-server': CLASS.server,
-}
+const KINDS: ReadonlySet<Change['kind']> = new Set([
+  'relation',
+  'type',
+  'function',
+  'operator',
+  'cast',
+  'collation',
+  'namespace',
+  'event-trigger',
+  'search-configuration',
+  'search-dictionary',
+  'foreign-data-wrapper',
+  'foreign-server',
+])
 
 /** What stands by itself: neither an index, nor the type of a table's rows. */
 function memberOf({ editor }: Editing, { kind, oid, old, row }: Change): Members {
-  const classOid = CLASSES[kind]
-  if (classOid === undefined || old !== undefined || row === undefined || oid < FIRST_USER_OID) return []
+  if (!KINDS.has(kind) || old !== undefined || row === undefined || oid < FIRST_USER_OID) return []
   if (kind === 'namespace' && isTemporarySchema(editor, oid)) return []
   if ('isArray' in row && (row.isArray || (row.relation !== 0 && editor.relation(row.relation)?.kind !== 'c')))
     return []
   if ('persistence' in row && ['i', 't', 'c'].includes(row.kind)) return []
-  return [{ classOid, object: oid }]
+  return [{ classOid: CLASS_OF[kind], object: oid }]
 }

@@ -4,18 +4,10 @@
  */
 import type { Oid } from '../../../storage/keys/brand.ts'
 import type { InitialRights } from '../../catalog/catalog.ts'
-import { CLASS } from '../../catalog/classes.ts'
+import { CLASS_OF } from '../../catalog/classes.ts'
 import type { Change, Editor } from '../../catalog/store/editor.ts'
 
-const CLASSES = {
-  relation: CLASS.relation,
-  type: CLASS.type,
-  function: CLASS.function,
-  namespace: CLASS.namespace,
-  'foreign-data-wrapper': CLASS.wrapper,
-  'foreign-server': CLASS.server,
-} as const
-type Kind = keyof typeof CLASSES
+const KINDS = ['relation', 'type', 'function', 'namespace', 'foreign-data-wrapper', 'foreign-server'] as const
 
 interface Guarded {
   readonly acl?: readonly string[] | undefined
@@ -28,14 +20,14 @@ const rightsOf = (classOid: Oid, object: Oid, row: Guarded = {}): Rights[] =>
   [row, ...(row.columns ?? [])].map(({ acl }, sub) => ({ classOid, object, sub, acl }))
 
 export function rightsOfObject(editor: Editor, classOid: Oid, object: Oid): readonly Rights[] {
-  const kind = (Object.keys(CLASSES) as Kind[]).find((each) => CLASSES[each] === classOid)
+  const kind = KINDS.find((each) => CLASS_OF[each] === classOid)
   return kind === undefined ? [] : rightsOf(classOid, object, editor.own(kind, object))
 }
 
 export const rightsChangedBy = (changes: readonly Change[]): readonly Rights[] =>
   changes.flatMap(({ kind, oid, old, row }) => {
-    if (!(kind in CLASSES)) return []
-    const classOid = CLASSES[kind as Kind]
+    if (!KINDS.some((each) => each === kind)) return []
+    const classOid = CLASS_OF[kind]
     const before = rightsOf(classOid, oid, old as Guarded | undefined)
     return rightsOf(classOid, oid, row as Guarded | undefined).filter(
       ({ sub, acl }) => acl?.join() !== before[sub]?.acl?.join(),
