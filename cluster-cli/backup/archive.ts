@@ -32,8 +32,10 @@ export interface Backup {
   /** ISO 8601, when its checkpoint was taken: the backup holds what was committed until then. */
   readonly taken: string
   readonly server: string
-  /** RocksDB's own name of the store: files of another one are never taken for its. */
+  /** RocksDB's own name of the store: files of another one are never taken for its. A copy of its folder has a longer one (lineage.ts). */
   readonly store: string
+  /** Of the server that gave it. Older backups do not say. */
+  readonly run?: string
   /** Of which the store was a node, and the host and port that were asked. Older backups do not say. */
   readonly cluster?: string
   readonly address?: string

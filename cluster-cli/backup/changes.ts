@@ -3,7 +3,7 @@
  * that one which was broken off needs no mending: what its torn end lacks comes again in the next one.
  *
  *     changes/2026-12-21T04-40-12.345Z      frames: u32 length, u32 CRC-32, contents
- *     the first frame                       { format, store }
+ *     the first frame                       { format, store, run }
  *     the others                            f64 after, f64 up to (0: more comes), timing, a batch of what was committed between
  *     timing (timing.ts; not in format 1)   f64 since, f64 seen, u8 state of the clocks
  *
@@ -53,6 +53,7 @@ interface ChangesFile {
   readonly path: string
   /** undefined: its first frame is damaged, and it may be any store's. */
   readonly store: string | undefined
+  readonly run: string | undefined
 }
 
 /** Oldest first. */
@@ -64,20 +65,30 @@ async function allFiles(archive: string): Promise<readonly ChangesFile[]> {
   for (const stem of stems.sort()) {
     const path = join(folderOf(archive), `${stem}Z`)
     const head = await headOf(path).catch((error: unknown) => {
-      if (error instanceof BackupError) return { format: FORMAT, store: undefined }
+      if (error instanceof BackupError) return { format: FORMAT, store: undefined, run: undefined }
       throw error
     })
     // Broken off before it began.
     if (head === undefined) continue
     if (head.format > FORMAT) throw new BackupError(`${path} was written by a later release: format ${head.format}`)
-    found.push({ path, store: head.store })
+    found.push({ path, store: head.store, run: head.run })
   }
   return found
 }
 const filesOf = async (archive: string, store: string): Promise<readonly string[]> =>
   (await allFiles(archive)).filter((file) => (file.store ?? store) === store).map(({ path }) => path)
 
-async function headOf(path: string): Promise<{ readonly format: number; readonly store: string } | undefined> {
+/** Which run of a server gave the last of a store's changes; undefined: there are none, or they do not say. */
+export const lastRun = async (archive: string, store: string): Promise<string | undefined> =>
+  (await allFiles(archive)).findLast((file) => file.store === store && file.run !== undefined)?.run
+
+interface Head {
+  readonly format: number
+  readonly store: string
+  readonly run?: string
+}
+
+async function headOf(path: string): Promise<Head | undefined> {
   const file = await open(path)
   try {
     const { size } = await file.stat()
@@ -339,11 +350,13 @@ async function beginningOf(path: string): Promise<number> {
 export class ChangeWriter {
   readonly #archive: string
   readonly #store: string
+  readonly #run: string | undefined
   #file: FileHandle | undefined
   #bytes = 0
 
-  constructor(archive: string, store: string) {
+  constructor(archive: string, store: string, run?: string) {
     this.#archive = archive
+    this.#run = run
     this.#store = store
   }
 
@@ -367,7 +380,7 @@ export class ChangeWriter {
     const isTaken = (await stat(path).catch(() => undefined)) !== undefined
     const file = await open(isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path, 'wx', 0o600)
     try {
-      await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store })))
+      await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store, run: this.#run })))
       await syncPath(folder)
     } catch (error) {
       await file.close()

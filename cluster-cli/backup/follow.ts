@@ -16,6 +16,7 @@ import { addressOf } from '../replication/replication.ts'
 import { tryLock } from '../turns.ts'
 import { type Archive, BackupError } from './archive.ts'
 import { ChangeWriter, copyName, lastMoment } from './changes.ts'
+import { type Lineage, lineageOf, notedRun, storeIn } from './lineage.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
 import { clusterOf, SETTINGS, takeFrom } from './take.ts'
@@ -142,9 +143,10 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
     const { piece, clock } = rows[0]!
     return { piece, timing: timekeeper.answered(askedMs, clock * 1000, timestamp(piece.readDoubleLE(8))) }
   }
-  const resumed = await goOn(archive, client, next, say)
+  const lineage = await lineageOf(client)
+  const resumed = await goOn(archive, client, lineage, next, say)
   const { store, first } = resumed ?? (await begin(archive, client, next, say))
-  const writer = new ChangeWriter(archive.folder, store)
+  const writer = new ChangeWriter(archive.folder, store, notedRun(lineage))
   let written = timestamp(first.piece.readDoubleLE(0))
   /** Of the last frame; undefined while that one awaits its end. */
   let last: Timing | undefined = first.timing
@@ -211,13 +213,13 @@ type Next = (after: Timestamp | null) => Promise<Answer>
 async function goOn(
   archive: Archive,
   client: pg.Client,
+  lineage: Lineage | undefined,
   next: Next,
   say: (line: string) => void,
 ): Promise<Start | undefined> {
   const { sources } = await readSources(archive)
   const stores = storesOf(sources.flat())
-  // Of one alone nothing need be asked: a server goes on only with a copy that it has begun.
-  const store = stores.size > 1 ? await storeOf(client) : [...stores][0]
+  const store = lineage === undefined ? await storeAmong(stores, client) : await storeIn(archive, lineage)
   if (store === undefined || !stores.has(store)) return undefined
   const last = await lastMoment(archive.folder, store)
   if (last === undefined) return undefined
@@ -242,7 +244,10 @@ async function goOn(
 
 const storesOf = (backups: readonly Listed[]): ReadonlySet<string> => new Set(backups.map(({ backup }) => backup.store))
 
-async function storeOf(client: pg.Client): Promise<string> {
+/** For servers of earlier releases. */
+async function storeAmong(stores: ReadonlySet<string>, client: pg.Client): Promise<string | undefined> {
+  // Of one alone nothing need be asked: a server goes on only with a copy that it has begun.
+  if (stores.size <= 1) return [...stores][0]
   const { rows } = await client.query<{ store: string }>('select store from alopex_backup_begin()')
   await client.query('select alopex_backup_end()')
   return rows[0]!.store

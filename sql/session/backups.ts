@@ -5,6 +5,7 @@
  *     select * from alopex_backup_begin()                       names, sizes and times
  *     select alopex_backup_read('000012.sst', 0, 4194304)       a piece
  *     select alopex_backup_end()
+ *     select * from alopex_backup_runs()                        what tells this folder from its copies (runs.ts)
  *
  * Where a cluster's ranges are spread, the checkpoint is only this node's part: one more file has the rest (rest-of-backup.ts).
  *
@@ -22,6 +23,7 @@ import { KvError } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
 import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
+import { noteRun, type Run } from './runs.ts'
 import { toSqlError } from './sqlstate-of.ts'
 
 export interface BackupFile {
@@ -38,10 +40,13 @@ export interface BackupContents {
   readonly upTo: number
 }
 
+export type RunRow = [store: string, run: string, began: number, isNoted: boolean]
+
 export interface BackupPlace {
   /** Where checkpoints lie while they are read: on the file system of the store. */
   readonly folder: string
   readonly store: string
+  readonly runs: { readonly file: string; readonly current: Run }
   /** What ALTER SYSTEM has written: it goes with the store. */
   readonly settings?: string
   /** Rejects where a data file is damaged. */
@@ -51,10 +56,13 @@ export interface BackupPlace {
 /** How long `changes` waits for one. */
 const WAIT_MS = 1000
 
+const inMemory = (): SqlError => sqlError('0A000', 'this store is in memory and has no files to back up')
+
 export class Backups {
   readonly #kv: Kv
   readonly #folder: string | undefined
   readonly #settings: string | undefined
+  readonly #runs: BackupPlace['runs'] | undefined
   readonly #checkFile: BackupPlace['checkFile']
   /** What the store calls itself: numbers of its data files mean something beside it alone. */
   readonly store: string
@@ -75,9 +83,18 @@ export class Backups {
     const folder = place?.folder
     this.#folder = folder
     this.#settings = place?.settings
+    this.#runs = place?.runs
     this.#checkFile = place?.checkFile
     this.store = place?.store ?? ''
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
+  }
+
+  /** Oldest first; the last one is going on. */
+  async runs(): Promise<RunRow[]> {
+    if (this.#runs === undefined) throw inMemory()
+    const { file, current } = this.#runs
+    const { earlier, isNoted } = await noteRun(file, current)
+    return [...earlier, current].map((run) => [this.store, run.name, run.began, run !== current || isNoted])
   }
 
   async begin(pid: number): Promise<BackupContents> {
@@ -91,7 +108,7 @@ export class Backups {
   }
 
   async #begin(pid: number): Promise<BackupContents> {
-    if (this.#folder === undefined) throw sqlError('0A000', 'this store is in memory and has no files to back up')
+    if (this.#folder === undefined) throw inMemory()
     const path = join(this.#folder, String(++this.#count))
     await mkdir(this.#folder, { recursive: true, mode: 0o700 }).catch((error: unknown) => {
       // On a full disk the checkpoint makes it, with room from the reserve.
@@ -167,7 +184,7 @@ export class Backups {
    * then it is what to ask for next, which says that all before it is kept.
    */
   async changes(pid: number, name: string, after: number | null): Promise<Buffer> {
-    if (this.#folder === undefined) throw sqlError('0A000', 'this store is in memory and has no files to back up')
+    if (this.#folder === undefined) throw inMemory()
     let open = this.#readers.get(pid)
     if (open === undefined || open.name !== name || open.reader.after !== after || !open.reader.isHeld) {
       this.#leave(pid)

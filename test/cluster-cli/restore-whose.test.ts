@@ -2,7 +2,7 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -111,13 +111,42 @@ test('a server and the one that was restored in its place are one history', PATI
   expect(await rowsIn(data)).toEqual(['after', 'before'])
 })
 
+const backUp = ({ host, port }: TestServer, archive: string, ...words: string[]) =>
+  spawnSync(process.execPath, [COMMAND, 'backup', archive, '-h', host, '-p', `${port}`, ...words], { encoding: 'utf8' })
+
+test.for(['stopped', 'running'])('a copy of the folder of a %s server is another one', PATIENT, async (state) => {
+  const [archive, copied] = [new Archive(join(folder, `copied ${state}`)), join(folder, `copy ${state}`)]
+  const original = await start()
+  await ask(original, "create table t as select 'both' as s")
+  backUp(original, archive.folder)
+  if (state === 'stopped') await original.stop()
+  cpSync(original.folder, copied, { recursive: true, preserveTimestamps: true })
+  if (state === 'stopped') await original.start()
+  const copy = await start({ folder: copied })
+  const followed = await follow(original, archive.folder)
+  await followed.insert('original')
+  await ask(copy, "insert into t values ('copy')")
+  expect(backUp(copy, archive.folder, '--keep', '1').stderr).toContain('also holds backups of')
+  const time = await followed.insert('original again')
+  await followed.stop()
+  expect(await rowsIn(restore(archive.folder, '--at', time).data)).toEqual(['both', 'original', 'original again'])
+
+  // Each stays itself through a restart.
+  for (const server of [original, copy]) {
+    await server.stop()
+    await server.start()
+    backUp(server, archive.folder)
+  }
+  expect((await readSources(archive)).sources.map(({ length }) => length)).toEqual([3, 2])
+})
+
 test('an older backup takes the place of a damaged one', PATIENT, async () => {
   const archive = new Archive(join(folder, 'damaged'))
   const server = await start()
   await ask(server, 'create table t (s text)')
   const followed = await follow(server, archive.folder)
   await followed.insert('between')
-  spawnSync(process.execPath, [COMMAND, 'backup', archive.folder, '-h', server.host, '-p', `${server.port}`])
+  backUp(server, archive.folder)
   const time = await followed.insert('after')
   await followed.stop()
   const pathsOf = async (name?: string) =>

@@ -191,7 +191,7 @@ const BYTEA = 17
 const TEXT = 25
 const PG_PROC = 1255
 /** Functions that answer when a promise does: statements that call them hold their rows back. */
-export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943 } as const
+export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943, runs: 15_944 } as const
 
 export const CLUSTER_FUNCTION_OIDS = {
   join: 15_930,
@@ -354,6 +354,16 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     ],
     result: BYTEA,
     calledOnNull: true,
+  },
+  {
+    oid: BACKUP_FUNCTION_OIDS.runs,
+    name: 'alopex_backup_runs',
+    output: [
+      ['store', 'text'],
+      ['run', 'text'],
+      ['began', 'float8'],
+      ['noted', 'bool'],
+    ],
   },
   { oid: 15_890, name: 'alopex_changes_hold', arguments: [['name', 'text']], result: TEXT, calledOnNull: true },
   {

@@ -5,7 +5,7 @@
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
-import type { BackupContents } from '../backups.ts'
+import type { BackupContents, RunRow } from '../backups.ts'
 import { nextChanges, type RowChange } from '../row-changes.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
@@ -28,6 +28,10 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
     const { backups } = session.server
     const { files, after, upTo } = session.suspend(() => backups.begin(session.pid), 'IPC') as BackupContents
     return files.map(({ name, bytes, modifiedAt }) => [name, bytes, modifiedAt, backups.store, after, upTo])
+  }),
+  ...rowsOfSession('alopex_backup_runs', (session) => {
+    requireRight(session)
+    return session.suspend(() => session.server.backups.runs(), 'IPC') as RunRow[]
   }),
   alopex_backup_read: ofSession((session, name: string, position: number, length: number) => {
     requireRight(session)
