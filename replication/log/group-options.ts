@@ -7,12 +7,17 @@ import type { Message, Snapshot } from '../raft/message.ts'
 import type { Role } from '../raft/raft.ts'
 import type { Timing } from '../raft/timing.ts'
 import type { LeaseMessage, Promised } from './leases.ts'
+import type { Sample } from './samples.ts'
 
 /** The leader knows of entries that this member has confirmed and does not have. It may have forgotten votes too: it must not go on. */
 export class LogTurnedBack extends Error {}
 
-/** With a vote comes what the voter has promised to others. */
-export type GroupMessage = (Message & { readonly promised?: Promised }) | LeaseMessage
+/** The leader has agreed on other entries than this member (samples.ts). Only a person can tell which are wanted. */
+export class AnotherHistory extends Error {}
+
+/** With a vote comes what the voter has promised to others; with a leader's first entries, a sample of those before. */
+export type GroupMessage =
+  (Message & { readonly promised?: Promised; readonly sample?: Sample | undefined }) | LeaseMessage
 
 export interface GroupOptions {
   readonly id: NodeId

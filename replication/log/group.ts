@@ -25,10 +25,11 @@ import { LOADS_VERSION, ROUNDS_VERSION, VERSION } from '../transport/version.ts'
 import { Commits, type Done, notLeader } from './commits.ts'
 import { discardDropped } from './dropped.ts'
 import { CLUSTER, type Contacts, type EntryStore } from './entry-store.ts'
-import { type GroupMessage, type GroupOptions, LogTurnedBack } from './group-options.ts'
+import { AnotherHistory, type GroupMessage, type GroupOptions, LogTurnedBack } from './group-options.ts'
 import { type LeaseMessage, Leases } from './leases.ts'
 import { Reads } from './reads.ts'
 import { Rows } from './rows.ts'
+import { contradicts, sampleUpTo } from './samples.ts'
 import { Saver } from './saver.ts'
 
 /** One that dies closes its connections, and then nobody waits for an election's time. */
@@ -256,6 +257,12 @@ export class Group {
     }
     if (message.kind === 'append' && this.isAhead && this.#isReplacedBy(message)) {
       this.#options.replaced(message.from)
+      return
+    }
+    const { sample } = message
+    // What Raft has agreed on may still be on its way to the disk, over other entries.
+    if (sample !== undefined && contradicts(this.#store, Math.min(this.commit, this.applied), sample)) {
+      this.#fail(new AnotherHistory(`entry ${sample.index} of its log is not the primary's`))
       return
     }
     if (message.kind === 'heartbeat' && message.term >= this.#raft.term && message.commit > this.#raft.log.lastIndex) {
@@ -531,6 +538,15 @@ export class Group {
     if (message.kind === 'read-answer' && message.index < this.#handed) {
       // What this leader has answered ahead of the others has to be seen too.
       this.#options.send({ ...message, index: this.#handed })
+      return
+    }
+    if (
+      message.kind === 'append' &&
+      this.#raft.progress.get(message.to)?.state === 'probe' &&
+      this.#options.isBeside !== true
+    ) {
+      const last = Math.min(message.previous.index, this.commit, this.applied)
+      this.#options.send({ ...message, sample: sampleUpTo(this.#store, last) })
       return
     }
     if (message.kind === 'snapshot' && !this.#copying.has(message.to))

@@ -1,8 +1,8 @@
 /** A node that has forgotten what it confirmed does not go on, and says what to do. */
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { ask, LIMIT_MS } from '../support/cluster.ts'
-import { startCluster } from '../support/server.ts'
+import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { startCluster, type TestServer } from '../support/server.ts'
 
 test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async () => {
   const nodes = await startCluster(3, {
@@ -27,4 +27,38 @@ test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async
   await expect.poll(() => third.hasFailed, { timeout: LIMIT_MS }).toBe(true)
   expect(third.said).toContain("is an older copy of this node's folder")
   expect(third.said).not.toContain('InvariantError')
+})
+
+test('a folder of a history that was abandoned is not mixed with the new one', { timeout: LIMIT_MS }, async () => {
+  const startNode = nodeStarter()
+  const primary = await startNode('primary', '--mode', 'primary')
+  const replica = await startNode('replica', '--mode', 'replica', ...following(primary))
+  const both = [primary, replica]
+  const stop = async () => {
+    for (const node of both.toReversed()) await node.stop()
+  }
+  const keep = ({ folder }: TestServer, name: string) => cpSync(folder, `${folder}-${name}`, { recursive: true })
+  const putBack = ({ folder }: TestServer, name: string) => {
+    rmSync(folder, { recursive: true })
+    renameSync(`${folder}-${name}`, folder)
+  }
+  const runAndInsert = async (text: string, count: number) => {
+    for (const node of both) await node.start()
+    for (let i = 0; i < count; i++) await ask(primary, `insert into t values ('${text}')`)
+    await expect.poll(() => ask(replica, 'table t'), { timeout: LIMIT_MS }).toHaveLength(count)
+    await stop()
+  }
+  await ask(primary, 'create table t (s text)')
+  await stop()
+  for (const node of both) keep(node, 'before')
+  await runAndInsert('abandoned', 2)
+  keep(replica, 'abandoned')
+  for (const node of both) putBack(node, 'before')
+  await runAndInsert('wanted', 20)
+
+  putBack(replica, 'abandoned')
+  await primary.start()
+  await Promise.allSettled([replica.start()])
+  await expect.poll(() => replica.hasFailed, { timeout: 60_000 }).toBe(true)
+  expect(replica.said).toContain('has another history than its primary')
 })

@@ -11,7 +11,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { CLUSTER, contactsBytes, EntryStore } from '../../../replication/log/entry-store.ts'
-import { LogTurnedBack } from '../../../replication/log/group-options.ts'
+import { AnotherHistory, LogTurnedBack } from '../../../replication/log/group-options.ts'
 import type { Snapshot } from '../../../replication/raft/message.ts'
 import { EngineError } from '../../../storage/engine/engine.ts'
 import type { NodeId } from '../../../storage/keys/brand.ts'
@@ -86,6 +86,12 @@ export class Recovery {
     const { log } = this.#options
     const { roster, serving } = this.#parts
     if (error instanceof LogTurnedBack) this.#turnedBack(error.message, AFTER_TURNING_BACK)
+    if (error instanceof AnotherHistory) {
+      log.fatal(
+        `${this.#options.folder} has another history than its primary, as after the cluster was put back from copies: ${error.message}. If the primary has the rows that you want, take this node out (alopex-cli replication remove), and let it join with an empty folder`,
+      )
+      process.exit(1)
+    }
     const passing =
       error instanceof EngineError ? PASSING[error.reason] : error instanceof DiskStalled ? error.message : undefined
     this.failure = error
