@@ -273,7 +273,7 @@ describe('rows of descriptors', async () => {
     expect(rows(editor, 'pg_attribute', { attrelid: 20010 }).map((row) => row['attname'])).toEqual(['id'])
   })
   test('pg_attrdef, pg_index, pg_constraint, pg_depend', () => {
-    expect(rows(editor, 'pg_attrdef')).toMatchObject([{ adrelid: 20001, adnum: 2, adbin: "'x'::text" }])
+    expect(rows(editor, 'pg_attrdef')).toMatchObject([{ adrelid: 20001, adnum: 2, adbin: "{CONST :sql 'x'::text}" }])
     expect(rows(editor, 'pg_index', { indrelid: 20001 })).toMatchObject([
       { indexrelid: 20010, indisprimary: true, indkey: new ArrayValue([1], [1], [0]) },
     ])

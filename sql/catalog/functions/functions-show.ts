@@ -28,6 +28,7 @@ import {
   viewText,
 } from '../print/deparse.ts'
 import { bareCall } from '../print/deparse-expression.ts'
+import { sqlInTree } from '../print/node-tree.ts'
 import { boundText } from '../print/partition-text.ts'
 import { bodyText, isStandard } from '../print/routine-text.ts'
 import { ruleText } from '../print/rule-text.ts'
@@ -75,7 +76,8 @@ export function findDomainConstraint(c: CatalogCallContext, wanted: number) {
  * pg_get_expr: a pg_node_tree column holds the text of an expression of that relation; the expression is found again by
  * it, and printed as this session's search path needs. Text of another relation comes back as it is.
  */
-function expression(c: CatalogCallContext, text: string, relation: number, pretty: boolean): string {
+function expression(c: CatalogCallContext, tree: string, relation: number, pretty: boolean): string {
+  const text = sqlInTree(tree)
   const row = relationOf(c, relation)
   if (row === undefined) return text
   for (const e of expressionsOf(c, row))

@@ -2,6 +2,8 @@
  * A view's query in the notation of PostgreSQL's pg_node_tree, as `pg_rewrite.ev_action` shows it. Tools read there which
  * table's column stands behind each column of a view (`:resorigtbl`, `:resorigcol`), and which tables a view names
  * (`:relid`). Of expressions only plain columns are written out; others are `<>`, the notation's "nothing".
+ *
+ * Of a column's default (`pg_attrdef.adbin`) tools read the kind of its root, to tell a call from a constant. Its SQL stands for the rest.
  */
 import type { Expression } from '../../plan/expression.ts'
 import type { Query, Relation, Target } from '../../plan/query.ts'
@@ -63,6 +65,39 @@ const expressionTree = (e: Expression): string =>
         varlevelsup: e.level,
       })
     : '<>'
+
+const ROOTS: Partial<Record<Expression['kind'], string>> = {
+  const: 'CONST',
+  var: 'VAR',
+  call: 'FUNCEXPR',
+  relabel: 'RELABELTYPE',
+  'coerce-io': 'COERCEVIAIO',
+  'array-coerce': 'ARRAYCOERCEEXPR',
+  and: 'BOOLEXPR',
+  or: 'BOOLEXPR',
+  not: 'BOOLEXPR',
+  'is-null': 'NULLTEST',
+  'boolean-test': 'BOOLEANTEST',
+  distinct: 'DISTINCTEXPR',
+  nullif: 'NULLIFEXPR',
+  case: 'CASEEXPR',
+  coalesce: 'COALESCEEXPR',
+  'min-max': 'MINMAXEXPR',
+  'any-array': 'SCALARARRAYOPEXPR',
+  array: 'ARRAYEXPR',
+  row: 'ROWEXPR',
+  'row-compare': 'ROWCOMPAREEXPR',
+  field: 'FIELDSELECT',
+  subscript: 'SUBSCRIPTINGREF',
+  'sql-value': 'SQLVALUEFUNCTION',
+}
+
+export const defaultTree = (e: Expression, sql: string): string =>
+  node(e.kind === 'call' && e.operator !== undefined ? 'OPEXPR' : (ROOTS[e.kind] ?? 'EXPR'), { sql: escaped(sql) })
+
+/** Other columns of that type hold plain SQL. */
+export const sqlInTree = (tree: string): string =>
+  /^\{[A-Z]+ :sql (.*)\}$/s.exec(tree)?.[1]?.replaceAll(/\\(.)/gs, '$1') ?? tree
 
 const node = (kind: string, fields: Readonly<Record<string, string | number | boolean>>): string =>
   `{${kind}${Object.entries(fields)

@@ -8,7 +8,7 @@ import { type KeyTrigger, keyTriggersOf } from '../descriptors/key-triggers.ts'
 import type { NameScope } from '../names.ts'
 import { storedText, systemScope } from '../print/deparse.ts'
 import { valueText } from '../print/deparse-expression.ts'
-import { viewTree } from '../print/node-tree.ts'
+import { defaultTree, viewTree } from '../print/node-tree.ts'
 import { boundText } from '../print/partition-text.ts'
 import { triggerCondition } from '../print/trigger-text.ts'
 import type { CatalogView } from '../store/view.ts'
@@ -273,7 +273,7 @@ function* defaultRows(view: CatalogView, lookup: Parameters<RowSource>[1]): Iter
         oid: defaultOid(row.oid, column.number),
         adrelid: row.oid,
         adnum: column.number,
-        adbin: storedText(view, column.default, row),
+        adbin: defaultTree(column.default, storedText(view, column.default, row)),
       }
     }
   }

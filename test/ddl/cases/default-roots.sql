@@ -1,0 +1,3 @@
+create table t (a timestamp default now(), b serial, c date default current_date, d int default 1 + 2, e text default E'{a b}\\ (c)\n', f text default coalesce(current_user::text, ''), g int[] default array[1], h int default 5, i bigint default 5, j uuid default gen_random_uuid(), k text default gen_random_uuid(), l int generated always as (h) stored);
+select adnum, split_part(substring(adbin, 2), ' ', 1), pg_get_expr(adbin, adrelid) from pg_attrdef where adrelid = 't'::regclass order by 1;
+select pg_get_expr(adbin, 0) from pg_attrdef where adrelid = 't'::regclass and adnum in (1, 5) order by adnum;
