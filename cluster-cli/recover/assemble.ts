@@ -34,7 +34,7 @@ import { NEWEST } from '../../storage/router/far/reads.ts'
 import { noteKeyOf, readNote } from '../../storage/router/service.ts'
 import { clearSpan, putRows } from '../backup/rest.ts'
 import { type Choice, choose, hasGap, partsOf } from './choice.ts'
-import { identityOf, openSurvivor, type Survivor } from './survivor.ts'
+import { checkOneHistory, identityOf, openSurvivor, type Survivor } from './survivor.ts'
 
 export interface Recovered {
   readonly entry: RangeEntry
@@ -69,6 +69,7 @@ export async function assemble(
   try {
     for (const [place, folder] of folders.entries())
       survivors.push(await openSurvivor(folder, join(scratch, `${place}`)))
+    checkOneHistory(survivors)
     const base = choose(survivors[0]!.copies[0]!.entry, survivors).giver!
     const ranges = await fill(base, survivors)
     await close()

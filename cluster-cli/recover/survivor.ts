@@ -5,6 +5,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { CLUSTER, EntryStore } from '../../replication/log/entry-store.ts'
+import { haveParted } from '../../replication/log/samples.ts'
 import type { Position } from '../../replication/raft/message.ts'
 import { FOUNDED } from '../../replication/ranges/replicas.ts'
 import { type Identity, readIdentity } from '../../server/cluster/members/identity.ts'
@@ -64,6 +65,18 @@ export async function openSurvivor(folder: string, path: string): Promise<Surviv
   } catch (error) {
     await engine.close()
     throw error
+  }
+}
+
+/** Rows of two histories would be mixed, and pass for complete. */
+export function checkOneHistory(survivors: readonly Survivor[]): void {
+  const logs = survivors.map(({ engine }) => openLog(engine, SYSTEM_RANGE)!)
+  for (const [place, log] of logs.entries()) {
+    const other = logs.slice(0, place).findIndex((each) => haveParted(each, log))
+    if (other >= 0)
+      throw new Error(
+        `${survivors[other]!.folder} and ${survivors[place]!.folder} have different histories, as after the cluster was put back from copies: leave one out`,
+      )
   }
 }
 

@@ -35,3 +35,11 @@ export function contradicts(store: LogStore, agreed: number, sample: Sample): bo
   if (term !== sample.term) return term !== undefined && sample.index <= agreed
   return (sampleAt(store, sample.index)?.sum ?? sample.sum) !== sample.sum
 }
+
+/** Of two logs that lie here, agreed or not. */
+export function haveParted(a: LogStore, b: LogStore): boolean {
+  let last = Math.min(a.lastIndex(), b.lastIndex())
+  while (last >= a.firstIndex() && a.termAt(last) !== b.termAt(last)) last--
+  const sample = sampleUpTo(a, last)
+  return sample !== undefined && contradicts(b, 0, sample)
+}

@@ -1,6 +1,6 @@
 /** Recovery from copies of different ages. With whole clusters: ranges/far.test.ts. */
 
-import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -12,7 +12,7 @@ import { Config, Database } from '../../server/library/alopex.ts'
 import { openRocksEngine } from '../../storage/engine/rocksdb.ts'
 import { key, timestamp } from '../../storage/keys/brand.ts'
 import { rowKeyPrefix, systemKey, TABLES } from '../../storage/keys/map.ts'
-import { ask, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
+import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
 
 test('a merged range is put together from its former parts, the newest last', () => {
@@ -121,4 +121,35 @@ test.each([
   await before.execute(statement)
   await before.close()
   expect(await mendAndReport(store, [PATCHED])).toMatch(said)
+})
+
+test('folders of two histories are not put together', { timeout: LIMIT_MS }, async () => {
+  const startNode = nodeStarter()
+  const first = await startNode('first', '--mode', 'cluster')
+  const second = await startNode('second', '--mode', 'replica', ...following(first))
+  const both = [first, second]
+  const stop = async () => {
+    for (const node of both.toReversed()) await node.stop()
+  }
+  const runAndCreate = async (name: string) => {
+    await Promise.all(both.map((node) => node.start()))
+    await ask(first, `create table ${name} ()`)
+    await expect.poll(() => ask(second, `table ${name}`)).toEqual([])
+    await stop()
+  }
+  await stop()
+  for (const { folder } of both) cpSync(folder, `${folder}-before`, { recursive: true })
+  await runAndCreate('abandoned')
+  for (const { folder } of both) {
+    renameSync(folder, `${folder}-abandoned`)
+    renameSync(`${folder}-before`, folder)
+    onTestFinished(() => rmSync(`${folder}-abandoned`, { recursive: true }))
+  }
+  await runAndCreate('wanted')
+  const target = mkdtempSync(join(tmpdir(), 'alopex-recover-'))
+  onTestFinished(() => rmSync(target, { recursive: true }))
+  const assembled = (folder: string) => assemble([folder, second.folder], target, async () => {})
+  await expect(assembled(`${first.folder}-abandoned`)).rejects.toThrow('have different histories')
+  await assembled(first.folder)
+  expect(readdirSync(target)).toContain('CURRENT')
 })
