@@ -11,6 +11,7 @@
  * if nothing whole lies behind it.
  */
 
+import { existsSync } from 'node:fs'
 import { type FileHandle, mkdir, open, readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
@@ -346,12 +347,16 @@ async function beginningOf(path: string): Promise<number> {
   return Number.POSITIVE_INFINITY
 }
 
+/** The file that was being added to was deleted or moved. */
+export class ChangesGone extends Error {}
+
 /** Adds to the changes of a store, each piece as the server gives it. */
 export class ChangeWriter {
   readonly #archive: string
   readonly #store: string
   readonly #run: string | undefined
   #file: FileHandle | undefined
+  #path = ''
   #bytes = 0
 
   constructor(archive: string, store: string, run?: string) {
@@ -369,6 +374,7 @@ export class ChangeWriter {
     )
     if (piece.readDoubleLE(8) === 0) return
     await file.datasync()
+    if (!existsSync(this.#path)) throw new ChangesGone(`${this.#path} was deleted or moved`)
     if (this.#bytes > FILE_BYTES) await this.close()
   }
 
@@ -378,7 +384,8 @@ export class ChangeWriter {
     // Begun and broken off at the same moment: that one holds nothing that this one will not.
     const path = join(folder, new Date(millisecondsOf(after)).toISOString().replaceAll(':', '-'))
     const isTaken = (await stat(path).catch(() => undefined)) !== undefined
-    const file = await open(isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path, 'wx', 0o600)
+    this.#path = isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path
+    const file = await open(this.#path, 'wx', 0o600)
     try {
       await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store, run: this.#run })))
       await syncPath(folder)

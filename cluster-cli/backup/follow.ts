@@ -15,7 +15,7 @@ import { explained } from '../printing.ts'
 import { addressOf } from '../replication/replication.ts'
 import { tryLock } from '../turns.ts'
 import { type Archive, BackupError } from './archive.ts'
-import { ChangeWriter, copyName, lastMoment } from './changes.ts'
+import { ChangesGone, ChangeWriter, copyName, lastMoment } from './changes.ts'
 import { type Lineage, lineageOf, notedRun, storeIn } from './lineage.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
@@ -70,6 +70,10 @@ async function followIn(archive: Archive, connection: pg.ClientConfig, say: (lin
         say(line)
       })
     } catch (thrown) {
+      if (thrown instanceof ChangesGone) {
+        say(`${thrown.message}: beginning again`)
+        continue
+      }
       const error = (thrown as Error).message.endsWith('is not queryable') ? (broken ?? thrown) : thrown
       const isReplica = error instanceof pg.DatabaseError && error.code === '0A000' && error.message.includes('replica')
       wasThere ||= error instanceof pg.DatabaseError

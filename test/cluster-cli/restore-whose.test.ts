@@ -2,7 +2,7 @@
 
 import { spawn, spawnSync } from 'node:child_process'
 import { once } from 'node:events'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout } from 'node:timers/promises'
@@ -172,6 +172,19 @@ test('a followed server that gets replicas is one source with them', PATIENT, as
   expect(spawnSync(process.execPath, [COMMAND, 'replication', 'switchover', ...where]).status).toBe(0)
   await expect.poll(() => archive.names(), PATIENT).toHaveLength(3)
   expect((await readSources(archive)).sources).toHaveLength(1)
+})
+
+test('a follower whose folder is emptied begins again', PATIENT, async () => {
+  const [archive, server] = [new Archive(join(folder, 'emptied')), await start()]
+  await ask(server, 'create table t (s text)')
+  const followed = await follow(server, archive.folder)
+  await followed.insert('before')
+  renameSync(archive.folder, `${archive.folder} aside`)
+  await ask(server, "insert into t values ('meanwhile')")
+  await expect.poll(() => archive.names(), PATIENT).toHaveLength(1)
+  const time = await followed.insert('after')
+  await followed.stop()
+  expect(await rowsIn(restore(archive.folder, '--at', time).data)).toEqual(['after', 'before', 'meanwhile'])
 })
 
 test('a second follower of the same server is refused', PATIENT, async () => {
