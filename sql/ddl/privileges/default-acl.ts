@@ -34,6 +34,10 @@ export const find = (editor: Editor, role: Oid, namespace: Oid, letter: ObjectLe
 const sorted = (acl: readonly string[]): string => [...acl].sort().join(' ')
 export const same = (a: readonly string[], b: readonly string[]): boolean => sorted(a) === sorted(b)
 
+/** Default privileges are sorted; others stay in the order of their grants. */
+export const inOrder = (acl: readonly string[]): readonly string[] =>
+  acl.toSorted((a, b) => parseAclItem(a).grantee - parseAclItem(b).grantee)
+
 /** Gives what a statement has made since the mark its privileges. */
 export function grantDefaults(editor: Editor, mark: number): void {
   if (editor.ownCount('default-acl') === 0) return
@@ -77,7 +81,7 @@ function aclOfNew(editor: Editor, owner: Oid, namespace: Oid, letter: ObjectLett
     acl = grantAcl(acl, item.grantee, item.grantor, item.privileges, false)
     if (item.grantable !== '') acl = grantAcl(acl, item.grantee, item.grantor, item.grantable, true)
   }
-  return same(acl, builtIn) ? undefined : acl
+  return same(acl, builtIn) ? undefined : inOrder(acl)
 }
 
 /** DROP OWNED, DROP ROLE: what is about the role or granted to it goes. */

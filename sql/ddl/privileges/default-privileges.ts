@@ -4,7 +4,7 @@ import { type Oid, oid } from '../../../storage/keys/brand.ts'
 import { ACL_RIGHTS, defaultAcl, grantAcl, PRIVILEGE_NAMES, revokeAcl } from '../../catalog/privileges/acl.ts'
 import { notSupported, sqlError } from '../../types/error.ts'
 import { type Ddl, requireMember, requireSchema, roleFrom, roleOf, stringNode } from '../context.ts'
-import { ANYWHERE, find, KINDS, same } from './default-acl.ts'
+import { ANYWHERE, find, inOrder, KINDS, same } from './default-acl.ts'
 
 export function alterDefaultPrivileges(ddl: Ddl, node: AlterDefaultPrivilegesStmt): void {
   let roles: readonly Oid[] | undefined
@@ -49,7 +49,13 @@ function change(ddl: Ddl, node: GrantStmt, kind: (typeof KINDS)[string], role: O
     if (known !== undefined) editor.remove('default-acl', known.oid)
     return
   }
-  editor.put('default-acl', { oid: known?.oid ?? editor.nextOid(), role, namespace, objects: kind.letter, acl })
+  editor.put('default-acl', {
+    oid: known?.oid ?? editor.nextOid(),
+    role,
+    namespace,
+    objects: kind.letter,
+    acl: inOrder(acl),
+  })
 }
 
 function lettersOf(node: GrantStmt, { kind, word }: (typeof KINDS)[string]): string {

@@ -16,11 +16,24 @@ import { documentOf, NODE, reasonOf } from './parse.ts'
 type Found = Node[] | string | number | boolean
 type Namespaces = readonly (readonly Value[])[]
 
+/** A literal; blanks that the library does not expect; a number with an exponent, which PostgreSQL takes and XPath 1.0 has not. */
+const LOOSE =
+  /("[^"]*"|'[^']*')|(?<!\s)\s+(?=\(|::)|(?<=\(|::|@)\s+|(?=[\d.])(?<![\p{L}\d_.]|[\p{L}_][\d.-]*-)(\d+\.?\d*|\.\d+)e([+-]?\d+)/giu
+
+const tightened = (path: string): string =>
+  path.replaceAll(LOOSE, (_, literal?: string, digits?: string, exponent?: string) => {
+    if (digits === undefined) return literal ?? ''
+    const number = Number(`${digits}e${exponent}`)
+    return Number.isFinite(number)
+      ? number.toLocaleString('en', { useGrouping: false, maximumSignificantDigits: 17 })
+      : '(1 div 0)'
+  })
+
 const compiled = new LRUCache<string, CompiledPath>({
   max: 256,
   memoMethod(path) {
     try {
-      return evaluator().parse(path)
+      return evaluator().parse(tightened(path))
     } catch (error) {
       throw sqlError('XX000', 'invalid XPath expression', { detail: reasonOf(error) })
     }

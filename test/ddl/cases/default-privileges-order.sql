@@ -1,0 +1,10 @@
+create role order_first;
+create role order_second;
+create schema s;
+alter default privileges in schema s grant select on tables to order_second;
+alter default privileges in schema s grant insert on tables to order_first, public;
+create table s.t ();
+select a.grantee::regrole, a.privilege_type from pg_default_acl, aclexplode(defaclacl) a;
+select a.grantee::regrole, a.privilege_type from pg_class, aclexplode(relacl) a where relname = 't' and a.grantee <> relowner;
+drop owned by order_first, order_second;
+drop role order_first, order_second;
