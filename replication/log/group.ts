@@ -61,6 +61,8 @@ export class Group {
   readonly #commits: Commits
   /** Members that take a copy of the store, with an index that the copy has at least: the log behind it is kept for them. */
   readonly #copying = new Map<NodeId, number>()
+  /** Up to where entries have gone to each member without a break. */
+  readonly #streamed = new Map<NodeId, number>()
   /** A majority has every commit that is applied. These must have it too before it is answered. */
   #awaited: ReadonlySet<NodeId> = new Set()
   /** Newest; its commit index may not be on disk. */
@@ -540,11 +542,7 @@ export class Group {
       this.#options.send({ ...message, index: this.#handed })
       return
     }
-    if (
-      message.kind === 'append' &&
-      this.#raft.progress.get(message.to)?.state === 'probe' &&
-      this.#options.isBeside !== true
-    ) {
+    if (message.kind === 'append' && this.#options.isBeside !== true && this.#beginsStream(message)) {
       const last = Math.min(message.previous.index, this.commit, this.applied)
       this.#options.send({ ...message, sample: sampleUpTo(this.#store, last) })
       return
@@ -557,6 +555,14 @@ export class Group {
       this.#leases.giveUp()
     }
     this.#options.send(message.kind === 'vote-answer' ? { ...message, promised: this.#leases.promised } : message)
+  }
+
+  /** Also the first entries after a probe: a member may answer that with how far it has come by itself. */
+  #beginsStream({ to, previous, entries }: Message & { readonly kind: 'append' }): boolean {
+    const isStreaming = this.#raft.progress.get(to)?.state === 'replicate'
+    const goesOn = isStreaming && this.#streamed.get(to) === previous.index
+    this.#streamed.set(to, isStreaming ? previous.index + entries.length : -1)
+    return !goesOn
   }
 
   #noteSynced(entries: readonly Entry[]): void {

@@ -1,7 +1,7 @@
 /**
  * Raft takes two entries of one index and term to be the same. That ends where all folders of a cluster were put back from copies: the
- * terms come again, and a folder of the abandoned history would pass for one that only lags. So while a leader looks for where a
- * member's log agrees with its own, it sends the checksum of an entry along.
+ * terms come again, and a folder of the abandoned history would pass for one that only lags. So whenever a leader begins to send
+ * entries to a member, the checksum of an earlier one goes along.
  */
 import { crc32 } from 'node:zlib'
 import type { LogStore } from '../raft/log.ts'

@@ -2,7 +2,7 @@
 import { cpSync, renameSync, rmSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
-import { startCluster, type TestServer } from '../support/server.ts'
+import { startCluster } from '../support/server.ts'
 
 test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async () => {
   const nodes = await startCluster(3, {
@@ -32,33 +32,27 @@ test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async
 test('a folder of a history that was abandoned is not mixed with the new one', { timeout: LIMIT_MS }, async () => {
   const startNode = nodeStarter()
   const primary = await startNode('primary', '--mode', 'primary')
-  const replica = await startNode('replica', '--mode', 'replica', ...following(primary))
-  const both = [primary, replica]
-  const stop = async () => {
-    for (const node of both.toReversed()) await node.stop()
-  }
-  const keep = ({ folder }: TestServer, name: string) => cpSync(folder, `${folder}-${name}`, { recursive: true })
-  const putBack = ({ folder }: TestServer, name: string) => {
-    rmSync(folder, { recursive: true })
-    renameSync(`${folder}-${name}`, folder)
-  }
-  const runAndInsert = async (text: string, count: number) => {
-    for (const node of both) await node.start()
+  const replica = await startNode('replica', '--mode', 'read-replica', ...following(primary))
+  const insert = async (text: string, count: number) => {
     for (let i = 0; i < count; i++) await ask(primary, `insert into t values ('${text}')`)
-    await expect.poll(() => ask(replica, 'table t'), { timeout: LIMIT_MS }).toHaveLength(count)
-    await stop()
   }
   await ask(primary, 'create table t (s text)')
-  await stop()
-  for (const node of both) keep(node, 'before')
-  await runAndInsert('abandoned', 2)
-  keep(replica, 'abandoned')
-  for (const node of both) putBack(node, 'before')
-  await runAndInsert('wanted', 20)
-
-  putBack(replica, 'abandoned')
+  await primary.stop()
+  cpSync(primary.folder, `${primary.folder}-before`, { recursive: true })
   await primary.start()
-  await Promise.allSettled([replica.start()])
-  await expect.poll(() => replica.hasFailed, { timeout: 60_000 }).toBe(true)
-  expect(replica.said).toContain('has another history than its primary')
+  await insert('abandoned', 3)
+  await expect.poll(() => ask(replica, 'table t'), { timeout: LIMIT_MS }).toHaveLength(3)
+  for (const node of [replica, primary]) await node.stop()
+  rmSync(primary.folder, { recursive: true })
+  renameSync(`${primary.folder}-before`, primary.folder)
+  await primary.start()
+  await insert('wanted', 20)
+
+  // The primary begins to ask before the histories part; after a restart, behind that.
+  for (const isRestarted of [false, true]) {
+    if (isRestarted) await primary.stop().then(() => primary.start())
+    await Promise.allSettled([replica.start()])
+    await expect.poll(() => replica.hasFailed, { timeout: 60_000 }).toBe(true)
+    expect(replica.said).toContain('has another history than its primary')
+  }
 })
