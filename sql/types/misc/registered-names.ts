@@ -70,21 +70,29 @@ const NOT_FOUND = new Set(['42P01', '42883', '42704', '3F000', '42725', '0A000']
 
 /** to_regclass and its kind: null when there is no such object. */
 function lookup(registry: Registry): FunctionBody {
-  return bound((call: CallInfo) => (text: string) => {
-    try {
-      return find(registry, text, call.context.names)
-    } catch (error) {
-      if (error instanceof SqlError && NOT_FOUND.has(error.code)) return null
-      throw error
-    }
-  })
+  return bound((call: CallInfo) => (text: string) => orNull(() => findNamed(registry, text, call.context.names)))
+}
+
+function orNull(found: () => Oid): Oid | null {
+  try {
+    return found()
+  } catch (error) {
+    if (error instanceof SqlError && NOT_FOUND.has(error.code)) return null
+    throw error
+  }
+}
+
+/** To to_regclass and the cast from text, digits are a name. Where no relation has it, they still pass for an oid here. */
+function findNamed(registry: Registry, text: string, names: NameLookup | undefined): Oid {
+  const isAmbiguous = registry.name === 'regclass' && names !== undefined && DIGITS.test(text)
+  return (isAmbiguous ? orNull(() => names.findRelation(text)) : null) ?? find(registry, text, names)
 }
 
 function tableOfFunctions(): FunctionTable {
   const table: Record<string, FunctionBody> = {}
   for (const registry of REGISTRIES) table[`to_${registry.name}`] = lookup(registry)
   const regclass = REGISTRIES[0]!
-  table.text_regclass = bound((call) => (text: string) => find(regclass, text, call.context.names))
+  table.text_regclass = bound((call) => (text: string) => findNamed(regclass, text, call.context.names))
   return table
 }
 
