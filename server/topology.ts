@@ -15,7 +15,7 @@ import { type EmbeddedDatabase, openDatabase, prepareForQueries } from '../sql/e
 import { registerForeignTables } from '../sql/foreign/foreign.ts'
 import { parserReady } from '../sql/parser/parser.ts'
 import { type Cluster, cutStore } from '../sql/session/nodes/cluster.ts'
-import { beginRun, RUNS_FILE } from '../sql/session/runs.ts'
+import { beginRun, RUNS_FILE } from '../sql/session/backup-runs.ts'
 import { isAlone } from '../sql/session/scheduler.ts'
 import { type Layer, OF_MEANING, SessionSettings } from '../sql/session/settings/settings.ts'
 import { sqlError } from '../sql/types/error.ts'

@@ -1,6 +1,6 @@
 /**
  * Under which name an archive keeps a server's store. Copies of one data folder all call themselves the same, but one's changes do not
- * fit another's backups. So backups and changes say which run of a server gave them (sql/session/runs.ts), and a server goes on under a
+ * fit another's backups. So backups and changes say which run of a server gave them (sql/session/backup-runs.ts), and a server goes on under a
  * name only if it has been through all that is kept under it. Otherwise it is a store of its own: `<run>~<store>`.
  */
 import pg from 'pg'

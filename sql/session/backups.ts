@@ -5,7 +5,7 @@
  *     select * from alopex_backup_begin()                       names, sizes and times
  *     select alopex_backup_read('000012.sst', 0, 4194304)       a piece
  *     select alopex_backup_end()
- *     select * from alopex_backup_runs()                        what tells this folder from its copies (runs.ts)
+ *     select * from alopex_backup_runs()                        what tells this folder from its copies (backup-runs.ts)
  *
  * Where a cluster's ranges are spread, the checkpoint is only this node's part: one more file has the rest (rest-of-backup.ts).
  *
@@ -23,7 +23,7 @@ import { KvError } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
 import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
-import { noteRun, type Run } from './runs.ts'
+import { noteRun, type Run } from './backup-runs.ts'
 import { toSqlError } from './sqlstate-of.ts'
 
 export interface BackupFile {
