@@ -15,7 +15,7 @@ import { type EmbeddedDatabase, openDatabase, prepareForQueries } from '../sql/e
 import { registerForeignTables } from '../sql/foreign/foreign.ts'
 import { parserReady } from '../sql/parser/parser.ts'
 import { type Cluster, cutStore } from '../sql/session/nodes/cluster.ts'
-import { beginRun, RUNS_FILE } from '../sql/session/backup-runs.ts'
+import { BackupMarks, MARKS_FILE } from '../sql/session/backup-marks.ts'
 import { isAlone } from '../sql/session/scheduler.ts'
 import { type Layer, OF_MEANING, SessionSettings } from '../sql/session/settings/settings.ts'
 import { sqlError } from '../sql/types/error.ts'
@@ -164,7 +164,7 @@ function databaseOpener(
         // Emptied at each start, so by a name that nobody gives to what they keep.
         folder: join(path, 'checkpoints.tmp'),
         store: readFileSync(join(path, 'IDENTITY'), 'utf8').trim(),
-        runs: { file: join(path, RUNS_FILE), current: (steering.run ??= beginRun(kv)) },
+        marks: (steering.marks ??= new BackupMarks(join(path, MARKS_FILE), kv)),
         settings: systemFileOf(path),
         checkFile: checkDataFile,
       },

@@ -34,8 +34,8 @@ export interface Backup {
   readonly server: string
   /** RocksDB's own name of the store: files of another one are never taken for its. A copy of its folder has a longer one (lineage.ts). */
   readonly store: string
-  /** Of the server that gave it. Older backups do not say. */
-  readonly run?: string
+  /** The server's folder has it too. Older backups have none. */
+  readonly mark?: string
   /** Of which the store was a node, and the host and port that were asked. Older backups do not say. */
   readonly cluster?: string
   readonly address?: string

@@ -3,7 +3,7 @@
  * that one which was broken off needs no mending: what its torn end lacks comes again in the next one.
  *
  *     changes/2026-12-21T04-40-12.345Z      frames: u32 length, u32 CRC-32, contents
- *     the first frame                       { format, store, run }
+ *     the first frame                       { format, store, mark }
  *     the others                            f64 after, f64 up to (0: more comes), timing, a batch of what was committed between
  *     timing (timing.ts; not in format 1)   f64 since, f64 seen, u8 state of the clocks
  *
@@ -54,7 +54,7 @@ interface ChangesFile {
   readonly path: string
   /** undefined: its first frame is damaged, and it may be any store's. */
   readonly store: string | undefined
-  readonly run: string | undefined
+  readonly mark: string | undefined
 }
 
 /** Oldest first. */
@@ -66,27 +66,33 @@ async function allFiles(archive: string): Promise<readonly ChangesFile[]> {
   for (const stem of stems.sort()) {
     const path = join(folderOf(archive), `${stem}Z`)
     const head = await headOf(path).catch((error: unknown) => {
-      if (error instanceof BackupError) return { format: FORMAT, store: undefined, run: undefined }
+      if (error instanceof BackupError) return { format: FORMAT, store: undefined, mark: undefined }
       throw error
     })
     // Broken off before it began.
     if (head === undefined) continue
     if (head.format > FORMAT) throw new BackupError(`${path} was written by a later release: format ${head.format}`)
-    found.push({ path, store: head.store, run: head.run })
+    found.push({ path, store: head.store, mark: head.mark })
   }
   return found
 }
 const filesOf = async (archive: string, store: string): Promise<readonly string[]> =>
   (await allFiles(archive)).filter((file) => (file.store ?? store) === store).map(({ path }) => path)
 
-/** Which run of a server gave the last of a store's changes; undefined: there are none, or they do not say. */
-export const lastRun = async (archive: string, store: string): Promise<string | undefined> =>
-  (await allFiles(archive)).findLast((file) => file.store === store && file.run !== undefined)?.run
+/** Of the last of a store's changes (lineage.ts); undefined: there are none, or they have none. */
+export const lastMark = async (archive: string, store: string): Promise<string | undefined> =>
+  (await allFiles(archive)).findLast((file) => file.store === store && file.mark !== undefined)?.mark
+
+/** Where the changes that have this mark end. */
+export async function endOfMark(archive: string, mark: string): Promise<Timestamp | undefined> {
+  const paths = (await allFiles(archive)).filter((file) => file.mark === mark).map(({ path }) => path)
+  return (await outerFrame(paths, 'last'))?.upTo
+}
 
 interface Head {
   readonly format: number
   readonly store: string
-  readonly run?: string
+  readonly mark?: string
 }
 
 async function headOf(path: string): Promise<Head | undefined> {
@@ -354,14 +360,14 @@ export class ChangesGone extends Error {}
 export class ChangeWriter {
   readonly #archive: string
   readonly #store: string
-  readonly #run: string | undefined
+  readonly #mark: string | undefined
   #file: FileHandle | undefined
   #path = ''
   #bytes = 0
 
-  constructor(archive: string, store: string, run?: string) {
+  constructor(archive: string, store: string, mark?: string) {
     this.#archive = archive
-    this.#run = run
+    this.#mark = mark
     this.#store = store
   }
 
@@ -387,7 +393,7 @@ export class ChangeWriter {
     this.#path = isTaken ? `${path.slice(0, -1)}${Date.now()}Z` : path
     const file = await open(this.#path, 'wx', 0o600)
     try {
-      await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store, run: this.#run })))
+      await this.#frame(file, Buffer.from(JSON.stringify({ format: FORMAT, store: this.#store, mark: this.#mark })))
       await syncPath(folder)
     } catch (error) {
       await file.close()

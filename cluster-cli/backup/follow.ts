@@ -16,7 +16,7 @@ import { addressOf } from '../replication/replication.ts'
 import { tryLock } from '../turns.ts'
 import { type Archive, BackupError } from './archive.ts'
 import { ChangesGone, ChangeWriter, copyName, lastMoment } from './changes.ts'
-import { type Lineage, lineageOf, notedRun, storeIn } from './lineage.ts'
+import { newMark, storeIn } from './lineage.ts'
 import { showMoment, showTime } from './moment.ts'
 import { type Listed, ofMixedFolder, readSources } from './sources.ts'
 import { clusterOf, SETTINGS, takeFrom } from './take.ts'
@@ -147,10 +147,9 @@ async function follow(archive: Archive, client: pg.Client, say: (line: string) =
     const { piece, clock } = rows[0]!
     return { piece, timing: timekeeper.answered(askedMs, clock * 1000, timestamp(piece.readDoubleLE(8))) }
   }
-  const lineage = await lineageOf(client)
-  const resumed = await goOn(archive, client, lineage, next, say)
+  const resumed = await goOn(archive, client, next, say)
   const { store, first } = resumed ?? (await begin(archive, client, next, say))
-  const writer = new ChangeWriter(archive.folder, store, notedRun(lineage))
+  const writer = new ChangeWriter(archive.folder, store, await newMark(client))
   let written = timestamp(first.piece.readDoubleLE(0))
   /** Of the last frame; undefined while that one awaits its end. */
   let last: Timing | undefined = first.timing
@@ -217,13 +216,12 @@ type Next = (after: Timestamp | null) => Promise<Answer>
 async function goOn(
   archive: Archive,
   client: pg.Client,
-  lineage: Lineage | undefined,
   next: Next,
   say: (line: string) => void,
 ): Promise<Start | undefined> {
   const { sources } = await readSources(archive)
   const stores = storesOf(sources.flat())
-  const store = lineage === undefined ? await storeAmong(stores, client) : await storeIn(archive, lineage)
+  const store = (await storeIn(archive, client)) ?? (await storeAmong(stores, client))
   if (store === undefined || !stores.has(store)) return undefined
   const last = await lastMoment(archive.folder, store)
   if (last === undefined) return undefined

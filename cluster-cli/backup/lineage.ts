@@ -1,51 +1,49 @@
 /**
  * Under which name an archive keeps a server's store. Copies of one data folder all call themselves the same, but one's changes do not
- * fit another's backups. So backups and changes say which run of a server gave them (sql/session/backup-runs.ts), and a server goes on under a
- * name only if it has been through all that is kept under it. Otherwise it is a store of its own: `<run>~<store>`.
+ * fit another's backups. So backups and changes bear a mark that the folder has too (sql/session/backup-marks.ts), and a server goes on
+ * under a name only if it has been through all that is kept under it. Otherwise it is a store of its own: `<random>~<store>`.
+ *
+ * Servers of earlier releases know no marks: there, both functions give undefined.
  */
+import { randomBytes } from 'node:crypto'
 import pg from 'pg'
 import type { Archive } from './archive.ts'
-import { lastMoment, lastRun } from './changes.ts'
+import { endOfMark, lastMark } from './changes.ts'
 import { readSources } from './sources.ts'
 
-export interface Lineage {
-  readonly store: string
-  readonly run: string
-  /** False: later runs will not know of this one, so nothing is kept in its name. */
-  readonly isNoted: boolean
-  /** How far each of the folder's runs can have come. */
-  readonly ends: ReadonlyMap<string, number>
-}
-
-/** undefined: the server is of an earlier release. */
-export async function lineageOf(client: pg.ClientBase): Promise<Lineage | undefined> {
+async function rowsOf<T extends pg.QueryResultRow>(client: pg.ClientBase, query: string): Promise<T[] | undefined> {
   try {
-    const { rows } = await client.query<{ store: string; run: string; began: number; noted: boolean }>(
-      'select * from pg_catalog.alopex_backup_runs()',
-    )
-    const { store, run, noted } = rows.at(-1)!
-    const ends = new Map(rows.map((each, i) => [each.run, rows[i + 1]?.began ?? Number.POSITIVE_INFINITY]))
-    return { store, run, isNoted: noted, ends }
+    return (await client.query<T>(query)).rows
   } catch (error) {
     if (error instanceof pg.DatabaseError && error.code === '42883') return undefined
     throw error
   }
 }
 
-export const notedRun = (lineage: Lineage | undefined): string | undefined =>
-  lineage?.isNoted === true ? lineage.run : undefined
+export const newMark = async (client: pg.ClientBase): Promise<string | undefined> =>
+  (await rowsOf<{ mark: string | null }>(client, 'select pg_catalog.alopex_backup_mark() as mark'))?.[0]?.mark ??
+  undefined
 
-export async function storeIn(archive: Archive, { store, run, ends }: Lineage): Promise<string> {
-  const { sources } = await readSources(archive)
-  const backups = sources.flat().map(({ backup }) => backup)
-  const copies = new Set(backups.map((each) => each.store).filter((name) => name.endsWith(`~${store}`)))
-  const hasPassed = (given: string | undefined, upTo = 0): boolean =>
-    given === undefined || upTo <= (ends.get(given) ?? -1)
-  for (const name of [...[...copies].reverse(), store]) {
-    if (!backups.every((each) => each.store !== name || hasPassed(each.run, each.upTo))) continue
-    const followed = await lastRun(archive.folder, name)
-    if (followed === undefined || followed === run) return name
-    if (ends.has(followed) && hasPassed(followed, await lastMoment(archive.folder, name))) return name
+export async function storeIn(archive: Archive, client: pg.ClientBase): Promise<string | undefined> {
+  // First: other commands may add to the archive, each with a mark that the server has by then.
+  const backups = (await readSources(archive)).sources.flat().map(({ backup }) => backup)
+  const followed = new Map<string, string | undefined>()
+  for (const name of new Set(backups.map(({ store }) => store))) followed.set(name, await lastMark(archive.folder, name))
+  const rows = await rowsOf<{ store: string; mark: string | null; ended: number }>(
+    client,
+    'select * from pg_catalog.alopex_backup_marks()',
+  )
+  if (rows === undefined) return undefined
+  const { store } = rows[0]!
+  const ends = new Map(rows.map(({ mark, ended }) => [mark, ended]))
+  const copies = [...followed.keys()].filter((name) => name.endsWith(`~${store}`))
+  for (const name of [...copies.reverse(), store]) {
+    if (backups.some((each) => each.store === name && each.mark !== undefined && !ends.has(each.mark))) continue
+    const mark = followed.get(name)
+    const ended = mark === undefined ? Number.POSITIVE_INFINITY : ends.get(mark)
+    if (ended === Number.POSITIVE_INFINITY) return name
+    // The folder may have been copied while it was followed.
+    if (ended !== undefined && ((await endOfMark(archive.folder, mark!)) ?? 0) <= ended) return name
   }
-  return `${run}~${store}`
+  return `${randomBytes(8).toString('hex')}~${store}`
 }

@@ -11,7 +11,7 @@ import { counting, type Progress, QUIET } from '../../server/transfer/progress.t
 import { UNKNOWN_BYTES } from '../../sql/session/rest-of-backup.ts'
 import { hasCaughtUp } from '../replication/catch-up.ts'
 import { type Archive, BackupError, type StoredFile } from './archive.ts'
-import { lineageOf, notedRun, storeIn } from './lineage.ts'
+import { newMark, storeIn } from './lineage.ts'
 import { readSources } from './sources.ts'
 
 export interface Taken {
@@ -64,13 +64,12 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
   await client.query(SETTINGS)
   const version = await client.query<{ version: string }>('select version()')
   const { cluster, term } = (await clusterOf(client)) ?? {}
-  const lineage = await lineageOf(client)
   const taken = new Date().toISOString()
   const isCurrent = await hasCaughtUp(client)
   const offered = await client.query<Offered>('select * from alopex_backup_begin()')
   const readyMs = Date.now()
   const { store: ownName, after, up_to: upTo } = offered.rows[0]!
-  const storeNow = async () => (lineage === undefined ? ownName : await storeIn(archive, lineage))
+  const storeNow = async () => (await storeIn(archive, client)) ?? ownName
   const known = await knownFiles(archive, await storeNow())
   const files: StoredFile[] = []
   let copiedBytes = 0
@@ -99,13 +98,13 @@ export async function takeFrom(archive: Archive, client: pg.Client, progress: Pr
       throw new BackupError(`${file.name} was taken out of ${archive.folder} meanwhile: run the backup again`)
   const mayLackCommits = !isCurrent || (await knowsLaterPrimary(archive, cluster, term))
   // A copy of the folder may have been backed up meanwhile.
-  const [store, run] = [await storeNow(), notedRun(lineage)]
+  const [mark, store] = [await newMark(client), await storeNow()]
   const source = { store, ...(cluster !== undefined && { cluster }), address: `${client.host}:${client.port}` }
   const name = await archive.write({
     taken,
     server: version.rows[0]!.version,
     ...source,
-    ...(run !== undefined && { run }),
+    ...(mark !== undefined && { mark }),
     ...(term !== undefined && !mayLackCommits && { term }),
     after,
     upTo,

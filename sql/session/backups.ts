@@ -5,7 +5,7 @@
  *     select * from alopex_backup_begin()                       names, sizes and times
  *     select alopex_backup_read('000012.sst', 0, 4194304)       a piece
  *     select alopex_backup_end()
- *     select * from alopex_backup_runs()                        what tells this folder from its copies (backup-runs.ts)
+ *     select alopex_backup_mark()                               with alopex_backup_marks(), tells a folder from its copies (backup-marks.ts)
  *
  * Where a cluster's ranges are spread, the checkpoint is only this node's part: one more file has the rest (rest-of-backup.ts).
  *
@@ -23,7 +23,7 @@ import { KvError } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
 import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
-import { noteRun, type Run } from './backup-runs.ts'
+import type { BackupMarks } from './backup-marks.ts'
 import { toSqlError } from './sqlstate-of.ts'
 
 export interface BackupFile {
@@ -40,13 +40,11 @@ export interface BackupContents {
   readonly upTo: number
 }
 
-export type RunRow = [store: string, run: string, began: number, isNoted: boolean]
-
 export interface BackupPlace {
   /** Where checkpoints lie while they are read: on the file system of the store. */
   readonly folder: string
   readonly store: string
-  readonly runs: { readonly file: string; readonly current: Run }
+  readonly marks: BackupMarks
   /** What ALTER SYSTEM has written: it goes with the store. */
   readonly settings?: string
   /** Rejects where a data file is damaged. */
@@ -62,7 +60,7 @@ export class Backups {
   readonly #kv: Kv
   readonly #folder: string | undefined
   readonly #settings: string | undefined
-  readonly #runs: BackupPlace['runs'] | undefined
+  readonly #marks: BackupMarks | undefined
   readonly #checkFile: BackupPlace['checkFile']
   /** What the store calls itself: numbers of its data files mean something beside it alone. */
   readonly store: string
@@ -83,18 +81,15 @@ export class Backups {
     const folder = place?.folder
     this.#folder = folder
     this.#settings = place?.settings
-    this.#runs = place?.runs
+    this.#marks = place?.marks
     this.#checkFile = place?.checkFile
     this.store = place?.store ?? ''
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
   }
 
-  /** Oldest first; the last one is going on. */
-  async runs(): Promise<RunRow[]> {
-    if (this.#runs === undefined) throw inMemory()
-    const { file, current } = this.#runs
-    const { earlier, isNoted } = await noteRun(file, current)
-    return [...earlier, current].map((run) => [this.store, run.name, run.began, run !== current || isNoted])
+  get marks(): BackupMarks {
+    if (this.#marks === undefined) throw inMemory()
+    return this.#marks
   }
 
   async begin(pid: number): Promise<BackupContents> {

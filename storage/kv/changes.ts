@@ -84,6 +84,11 @@ export class Holds {
     return [...this.#present()].length === 0
   }
 
+  /** No copy that is still held has been given anything later. */
+  get limit(): number {
+    return Math.max(0, ...Array.from(this.#present(), ({ limit }) => limit).filter(Number.isFinite))
+  }
+
   of(name: string): Hold | undefined {
     for (const hold of this.#present()) if (hold.key === holdKey(name) && !hold.isOver) return hold
     return undefined

@@ -198,6 +198,8 @@ export interface Kv {
   readChanges(name: string, after: Timestamp | undefined): Promise<ChangeReader | undefined>
   /** For `readChanges` from that moment on, which a snapshot that is still open has. */
   holdChanges(name: string, after: Timestamp): Promise<void>
+  /** No reader of changes that is still held has been given later ones. */
+  changesGivenUpTo(): number
   /** How often the background work has found nothing more to take away: what commits left behind before is gone. */
   readonly cleanings: number
   /**

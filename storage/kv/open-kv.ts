@@ -482,6 +482,10 @@ export class LocalKv implements Kv {
     return this.#holds.renew(name, after)
   }
 
+  changesGivenUpTo(): number {
+    return this.#holds.limit
+  }
+
   get cleanings(): number {
     return this.vacuum.cleanings
   }

@@ -140,6 +140,16 @@ test.for(['stopped', 'running'])('a copy of the folder of a %s server is another
   expect((await readSources(archive)).sources.map(({ length }) => length)).toEqual([3, 2])
 })
 
+test("a running server's copy removes no backup from after it was made", PATIENT, async () => {
+  const [archive, copied, original] = [new Archive(join(folder, 'snapshot')), join(folder, 'its copy'), await start()]
+  backUp(original, archive.folder)
+  cpSync(original.folder, copied, { recursive: true })
+  await ask(original, 'create table later ()')
+  backUp(original, archive.folder)
+  backUp(await start({ folder: copied }), archive.folder, '--keep', '1')
+  expect((await readSources(archive)).sources.map(({ length }) => length)).toEqual([2, 1])
+})
+
 test('an older backup takes the place of a damaged one', PATIENT, async () => {
   const archive = new Archive(join(folder, 'damaged'))
   const server = await start()

@@ -6,7 +6,7 @@
  * This much is always there. What changes a shape (shapes/) is loaded when somebody asks.
  */
 import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
-import type { Run } from '../../../sql/session/backup-runs.ts'
+import type { BackupMarks } from '../../../sql/session/backup-marks.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Card } from '../members/roster.ts'
 import type { NodeOptions } from '../options.ts'
@@ -33,8 +33,8 @@ export class Steering implements ForSessions {
   peers: (() => readonly (ClusterNode & Card)[]) | undefined
   /** The one that its folder remembers. */
   name: string | undefined
-  /** For backups: it lasts through all shapes. */
-  run: Run | undefined
+  /** They last through all shapes. */
+  marks: BackupMarks | undefined
   /** Of the HTTP door. */
   endpoint: string | undefined
   /** `shape` has another certificate. */

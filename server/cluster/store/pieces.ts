@@ -30,7 +30,7 @@ const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, SETTINGS, C
 /** What the engine and a database make in their folder. People keep other things there: certificates, settings, backups. */
 const MADE_BY_STORE = [
   /^(?:CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.\d+|MANIFEST-\d+|OPTIONS-\d+(?:\.dbtmp)?|\d{6,}\.(?:sst|log|dbtmp)(?:\.trash)?)$/,
-  /^(?:synced-\d+-\d+|.+\.ingest|reserve|vector|checkpoints\.tmp|incoming\.tmp|sync-mark|backup-runs)$/,
+  /^(?:synced-\d+-\d+|.+\.ingest|reserve|vector|checkpoints\.tmp|incoming\.tmp|sync-mark|backup-marks)$/,
 ]
 
 /** Of a file that arrives. */

@@ -191,7 +191,7 @@ const BYTEA = 17
 const TEXT = 25
 const PG_PROC = 1255
 /** Functions that answer when a promise does: statements that call them hold their rows back. */
-export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943, runs: 15_944 } as const
+export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943, mark: 15_944, marks: 15_892 } as const
 
 export const CLUSTER_FUNCTION_OIDS = {
   join: 15_930,
@@ -355,14 +355,14 @@ const FUNCTIONS: readonly BuiltinFunction[] = [
     result: BYTEA,
     calledOnNull: true,
   },
+  { oid: BACKUP_FUNCTION_OIDS.mark, name: 'alopex_backup_mark', result: TEXT },
   {
-    oid: BACKUP_FUNCTION_OIDS.runs,
-    name: 'alopex_backup_runs',
+    oid: BACKUP_FUNCTION_OIDS.marks,
+    name: 'alopex_backup_marks',
     output: [
       ['store', 'text'],
-      ['run', 'text'],
-      ['began', 'float8'],
-      ['noted', 'bool'],
+      ['mark', 'text'],
+      ['ended', 'float8'],
     ],
   },
   { oid: 15_890, name: 'alopex_changes_hold', arguments: [['name', 'text']], result: TEXT, calledOnNull: true },

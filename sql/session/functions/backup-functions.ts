@@ -5,7 +5,8 @@
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
-import type { BackupContents, RunRow } from '../backups.ts'
+import type { Mark } from '../backup-marks.ts'
+import type { BackupContents } from '../backups.ts'
 import { nextChanges, type RowChange } from '../row-changes.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 
@@ -29,9 +30,17 @@ export const BACKUP_FUNCTIONS: FunctionTable = {
     const { files, after, upTo } = session.suspend(() => backups.begin(session.pid), 'IPC') as BackupContents
     return files.map(({ name, bytes, modifiedAt }) => [name, bytes, modifiedAt, backups.store, after, upTo])
   }),
-  ...rowsOfSession('alopex_backup_runs', (session) => {
+  alopex_backup_mark: ofSession((session) => {
     requireRight(session)
-    return session.suspend(() => session.server.backups.runs(), 'IPC') as RunRow[]
+    const { marks } = session.server.backups
+    return (session.suspend(() => marks.add().then((name) => [name ?? null]), 'IPC') as [string | null])[0]
+  }),
+  ...rowsOfSession('alopex_backup_marks', (session) => {
+    requireRight(session)
+    const { store, marks } = session.server.backups
+    const all = session.suspend(() => marks.all(), 'IPC') as Mark[]
+    // The first row names the store, which may have none.
+    return [[store, null, null], ...all.map(({ name, ended }) => [store, name, ended])]
   }),
   alopex_backup_read: ofSession((session, name: string, position: number, length: number) => {
     requireRight(session)

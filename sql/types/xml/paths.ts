@@ -18,7 +18,7 @@ type Namespaces = readonly (readonly Value[])[]
 
 /** A literal; blanks that the library does not expect; a number with an exponent, which PostgreSQL takes and XPath 1.0 has not. */
 const LOOSE =
-  /("[^"]*"|'[^']*')|(?<!\s)\s+(?=\(|::)|(?<=\(|::|@)\s+|(?=[\d.])(?<![\p{L}\d_.]|[\p{L}_][\d.-]*-)(\d+\.?\d*|\.\d+)e([+-]?\d+)/giu
+  /("[^"]*"|'[^']*')|(?<!\s)\s+(?=\(|::)|(?<=\(|::|@)\s+|(?=[\d.])(?<![\w.\P{ASCII}]|[a-z_\P{ASCII}][\d.-]*-)(\d+\.?\d*|\.\d+)e([+-]?\d+)/giu
 
 const tightened = (path: string): string =>
   path.replaceAll(LOOSE, (_, literal?: string, digits?: string, exponent?: string) => {
