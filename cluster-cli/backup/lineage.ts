@@ -28,7 +28,8 @@ export async function storeIn(archive: Archive, client: pg.ClientBase): Promise<
   // First: other commands may add to the archive, each with a mark that the server has by then.
   const backups = (await readSources(archive)).sources.flat().map(({ backup }) => backup)
   const followed = new Map<string, string | undefined>()
-  for (const name of new Set(backups.map(({ store }) => store))) followed.set(name, await lastMark(archive.folder, name))
+  for (const name of new Set(backups.map(({ store }) => store)))
+    followed.set(name, await lastMark(archive.folder, name))
   const rows = await rowsOf<{ store: string; mark: string | null; ended: number }>(
     client,
     'select * from pg_catalog.alopex_backup_marks()',

@@ -22,8 +22,8 @@ import type { ChangeReader, Kv } from '../../storage/kv/kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
-import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
 import type { BackupMarks } from './backup-marks.ts'
+import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
 import { toSqlError } from './sqlstate-of.ts'
 
 export interface BackupFile {

@@ -150,6 +150,21 @@ test("a running server's copy removes no backup from after it was made", PATIENT
   expect((await readSources(archive)).sources.map(({ length }) => length)).toEqual([2, 1])
 })
 
+test('a followed server whose clock is set back stays itself', PATIENT, async () => {
+  const archive = new Archive(join(folder, 'set back'))
+  const anHourAhead = '--import=data:text/javascript,Date.now=(now=>()=>now()+36e5)(Date.now)'
+  const ahead = await start({ env: { NODE_OPTIONS: anHourAhead } })
+  const followed = await follow(ahead, archive.folder)
+  const { store, upTo } = (await archive.read()).backup
+  // That nothing was committed is told with times that the store does not keep.
+  const reached = async () => millisecondsOf((await lastMoment(archive.folder, store)) ?? timestamp(0))
+  await expect.poll(reached, PATIENT).toBeGreaterThan(millisecondsOf(timestamp(upTo!)) + 3000)
+  await followed.stop()
+  await ahead.stop()
+  backUp(await start({ folder: ahead.folder }), archive.folder)
+  expect((await readSources(archive)).sources.map(({ length }) => length)).toEqual([2])
+})
+
 test('an older backup takes the place of a damaged one', PATIENT, async () => {
   const archive = new Archive(join(folder, 'damaged'))
   const server = await start()

@@ -5,8 +5,9 @@
  *
  * This much is always there. What changes a shape (shapes/) is loaded when somebody asks.
  */
-import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
+
 import type { BackupMarks } from '../../../sql/session/backup-marks.ts'
+import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Card } from '../members/roster.ts'
 import type { NodeOptions } from '../options.ts'

@@ -191,7 +191,14 @@ const BYTEA = 17
 const TEXT = 25
 const PG_PROC = 1255
 /** Functions that answer when a promise does: statements that call them hold their rows back. */
-export const BACKUP_FUNCTION_OIDS = { begin: 15_940, read: 15_941, end: 15_942, changes: 15_943, mark: 15_944, marks: 15_892 } as const
+export const BACKUP_FUNCTION_OIDS = {
+  begin: 15_940,
+  read: 15_941,
+  end: 15_942,
+  changes: 15_943,
+  mark: 15_944,
+  marks: 15_892,
+} as const
 
 export const CLUSTER_FUNCTION_OIDS = {
   join: 15_930,

@@ -1,1 +1,2 @@
 select p, xpath(p, '<r><a n="2"><t>x (y</t>tail</a><a type="1" n="3.5"><t>z</t><div>6</div><b-1e3>7</b-1e3><c1e3>8</c1e3></a></r>') from unnest(array['//a[t and not (@type)]/t', 'count (//a)', '//t/text ( )', '//a[contains (t, "x (y")]/@ n', 'child :: r/a/@n', '//a[position () = last ()]/t', '//a[(@n) and (@type)]/t', '//a[@x or (@type)]/t', '//div div (2)', '7 mod (4)', '2 * (3)', '5 - (3)', '1e3', '1.5E-7 * 2', '2-1e1', '.5e1', '1e999', '//b-1e3/text()', '//c1e3/text()', 'concat(''a :: (1e3'', " @ b")']) p;
+select xpath('/a/e·1e3/text()', '<a><e·1e3>5</e·1e3></a>');
