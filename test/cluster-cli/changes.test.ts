@@ -7,6 +7,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ChangeWriter, changesAfter, forgetChanges } from '../../cluster-cli/backup/changes.ts'
 import { verifyBackup } from '../../cluster-cli/backup/restore.ts'
+import { BackupMarks } from '../../sql/session/backup-marks.ts'
 import { Backups } from '../../sql/session/backups.ts'
 import type { Engine } from '../../storage/engine/engine.ts'
 import { openMemoryEngine } from '../../storage/engine/memory.ts'
@@ -143,7 +144,11 @@ test('a session that asks again after an error gets its changes', async () => {
   const engine = openMemoryEngine()
   const kv = await openKv(engine, { clock: systemClock, openLog: openLocalLog(engine) })
   onTestFinished(() => kv.close())
-  const backups = new Backups(kv, { folder: join(archive, 'checkpoints'), store: 'store' })
+  const backups = new Backups(kv, {
+    folder: join(archive, 'checkpoints'),
+    store: 'store',
+    marks: new BackupMarks('/nowhere', kv),
+  })
   const after = (await backups.changes(1, 'copy', null)).readDoubleLE(8)
   const txn = kv.begin({ isolation: 'read-committed', readOnly: false, pid: 1, lockTimeoutMs: () => 0 })
   txn.beginStatement()
