@@ -1,6 +1,6 @@
 /**
  * Under which name an archive keeps a server's store. Copies of one data folder all call themselves the same, but one's changes do not
- * fit another's backups. So backups and changes bear a mark that the folder has too (sql/session/backup-marks.ts), and a server goes on
+ * fit another's backups. So backups and changes bear a mark that the folder has too (server/backup-marks.ts), and a server goes on
  * under a name only if it has been through all that is kept under it. Otherwise it is a store of its own: `<random>~<store>`.
  *
  * Servers of earlier releases know no marks: there, both functions give undefined.

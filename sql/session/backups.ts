@@ -5,7 +5,7 @@
  *     select * from alopex_backup_begin()                       names, sizes and times
  *     select alopex_backup_read('000012.sst', 0, 4194304)       a piece
  *     select alopex_backup_end()
- *     select alopex_backup_mark()                               with alopex_backup_marks(), tells a folder from its copies (backup-marks.ts)
+ *     select alopex_backup_mark()                               with alopex_backup_marks(), tells a folder from its copies
  *
  * Where a cluster's ranges are spread, the checkpoint is only this node's part: one more file has the rest (rest-of-backup.ts).
  *
@@ -22,7 +22,6 @@ import type { ChangeReader, Kv } from '../../storage/kv/kv.ts'
 import { KvError } from '../../storage/range/errors.ts'
 import { type SqlError, sqlError } from '../types/error.ts'
 import { fileErrorWords } from '../types/file-error.ts'
-import type { BackupMarks } from './backup-marks.ts'
 import { REST_FILE, RestOfBackup, UNKNOWN_BYTES } from './rest-of-backup.ts'
 import { toSqlError } from './sqlstate-of.ts'
 
@@ -40,11 +39,24 @@ export interface BackupContents {
   readonly upTo: number
 }
 
+export interface Mark {
+  readonly name: string
+  /** The run that left it has given no changes beyond that time. */
+  readonly ended: number
+}
+
+/** What backups have left in the data folder (server/backup-marks.ts). */
+export interface Marks {
+  /** undefined: the disk is full. */
+  add(): Promise<string | undefined>
+  all(): Promise<readonly Mark[]>
+}
+
 export interface BackupPlace {
   /** Where checkpoints lie while they are read: on the file system of the store. */
   readonly folder: string
   readonly store: string
-  readonly marks: BackupMarks
+  readonly marks: Marks
   /** What ALTER SYSTEM has written: it goes with the store. */
   readonly settings?: string
   /** Rejects where a data file is damaged. */
@@ -60,7 +72,7 @@ export class Backups {
   readonly #kv: Kv
   readonly #folder: string | undefined
   readonly #settings: string | undefined
-  readonly #marks: BackupMarks | undefined
+  readonly #marks: Marks | undefined
   readonly #checkFile: BackupPlace['checkFile']
   /** What the store calls itself: numbers of its data files mean something beside it alone. */
   readonly store: string
@@ -87,7 +99,7 @@ export class Backups {
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true })
   }
 
-  get marks(): BackupMarks {
+  get marks(): Marks {
     if (this.#marks === undefined) throw inMemory()
     return this.#marks
   }

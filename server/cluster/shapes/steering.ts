@@ -6,7 +6,7 @@
  * This much is always there. What changes a shape (shapes/) is loaded when somebody asks.
  */
 
-import type { BackupMarks } from '../../../sql/session/backup-marks.ts'
+import type { Marks } from '../../../sql/session/backups.ts'
 import type { ClusterNode, Steering as ForSessions, SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
 import type { Log } from '../../monitoring/log.ts'
 import type { Card } from '../members/roster.ts'
@@ -35,7 +35,7 @@ export class Steering implements ForSessions {
   /** The one that its folder remembers. */
   name: string | undefined
   /** They last through all shapes. */
-  marks: BackupMarks | undefined
+  marks: Marks | undefined
   /** Of the HTTP door. */
   endpoint: string | undefined
   /** `shape` has another certificate. */

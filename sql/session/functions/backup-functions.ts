@@ -5,8 +5,7 @@
 import { sqlError } from '../../types/error.ts'
 import type { FunctionTable } from '../../types/function.ts'
 import type { Backend } from '../backend.ts'
-import type { Mark } from '../backup-marks.ts'
-import type { BackupContents } from '../backups.ts'
+import type { BackupContents, Mark } from '../backups.ts'
 import { nextChanges, type RowChange } from '../row-changes.ts'
 import { ofSession, rowsOfSession } from './session-function.ts'
 

@@ -7,20 +7,15 @@
 import { randomBytes } from 'node:crypto'
 import { appendFile, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { syncPath } from '../../storage/engine/sync-path.ts'
-import { endOfMillisecond } from '../../storage/keys/clock.ts'
-import type { Kv } from '../../storage/kv/kv.ts'
-import { fileErrorWords } from '../types/file-error.ts'
+import type { Mark, Marks } from '../sql/session/backups.ts'
+import { fileErrorWords } from '../sql/types/file-error.ts'
+import { syncPath } from '../storage/engine/sync-path.ts'
+import { endOfMillisecond } from '../storage/keys/clock.ts'
+import type { Kv } from '../storage/kv/kv.ts'
 
 export const MARKS_FILE = 'backup-marks'
 
-export interface Mark {
-  readonly name: string
-  /** The run that left it has given no changes beyond that time. */
-  readonly ended: number
-}
-
-export class BackupMarks {
+export class BackupMarks implements Marks {
   readonly #file: string
   readonly #began: number
 
@@ -31,7 +26,6 @@ export class BackupMarks {
     this.#began = Math.max(kv.now(), endOfMillisecond(Date.now()), kv.changesGivenUpTo())
   }
 
-  /** undefined: the disk is full. */
   async add(): Promise<string | undefined> {
     const name = randomBytes(8).toString('hex')
     try {
@@ -45,7 +39,6 @@ export class BackupMarks {
     }
   }
 
-  /** Newest first. */
   async all(): Promise<Mark[]> {
     const text = await readFile(this.#file, 'utf8').catch((error: NodeJS.ErrnoException) => {
       if (error.code === 'ENOENT') return ''
