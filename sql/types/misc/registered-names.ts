@@ -82,7 +82,7 @@ function orNull(found: () => Oid): Oid | null {
   }
 }
 
-/** To to_regclass and the cast from text, digits are a name. Where no relation has it, they still pass for an oid here. */
+/** For to_regclass and the cast from text, digits are a name. Where no relation has it, they still pass for an oid here. */
 function findNamed(registry: Registry, text: string, names: NameLookup | undefined): Oid {
   const isAmbiguous = registry.name === 'regclass' && names !== undefined && DIGITS.test(text)
   return (isAmbiguous ? orNull(() => names.findRelation(text)) : null) ?? find(registry, text, names)
