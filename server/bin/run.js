@@ -20,7 +20,6 @@ const MAPS = process.env.ALOPEX_SOURCE_MAPS === '1'
 const HEAP_GROWTH_PERCENT = 100
 /** A test's server lives for seconds, and would spend half of its processor time on optimizing code that it hardly runs again. */
 const CALLS = process.env.ALOPEX_TEST_OPTIMIZER_CALLS
-const USUAL_CALLS = 3000
 let hasStarted = false
 let unkept
 
@@ -35,7 +34,8 @@ export function collectLessOften() {
 
 function setFlags(areOwn) {
   setFlagsFromString(`--heap-growing-percent=${areOwn ? HEAP_GROWTH_PERCENT : 0}`)
-  if (CALLS !== undefined) setFlagsFromString(`--invocation-count-for-turbofan=${areOwn ? CALLS : USUAL_CALLS}`)
+  // Not before the code is kept: this flag changes others with it, and setting it back does not undo that.
+  if (CALLS !== undefined && areOwn && unkept === undefined) setFlagsFromString(`--invocation-count-for-turbofan=${CALLS}`)
 }
 
 /** Runs `entry` (a source's path from the root) and gives its exports. */
