@@ -3,6 +3,7 @@
  * limits only end what hangs: no test passes or fails by how fast the machine is.
  */
 import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config'
+import { parseCLI } from 'vitest/node'
 import { isLong } from './support/rounds.ts'
 import { sharingFiles } from './support/shared-workers.ts'
 import { strippedSources } from './support/stripped-sources.ts'
@@ -15,6 +16,8 @@ delete process.env.NODE_EXTRA_CA_CERTS
 const ALL = ['test/**/*.test.ts']
 /** With these, modules are replaced for each file, or a cluster is shared. */
 const isVaried = process.env.ALOPEX_TEST_RANGE_ROWS !== undefined || process.env.TEST_NODES !== undefined
+/** Whoever names files or folders gets all of their tests. */
+const isWhole = isLong || parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0
 const sharing = sharingFiles()
 const projects = [
   { extends: true, test: { name: 'apart', include: ALL, exclude: sharing } },
@@ -33,6 +36,8 @@ export default defineConfig({
     ],
     globalSetup: ['test/support/shared-cluster.ts'],
     ...(isVaried ? { include: ALL } : { projects }),
+    tags: [{ name: 'slow', description: 'A rare turn of events that takes many seconds to bring about.' }],
+    ...(!isWhole && { tagsFilter: ['!slow'] }),
     env: {
       // Whatever cores the machine has; tests of more threads ask for them.
       ALOPEX_THREADS: '1',

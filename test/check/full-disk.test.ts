@@ -47,7 +47,7 @@ test.for(['replicated', 'distributed'] as const)('%s', { timeout: LIMIT_MS }, as
 
 test.for(['replicated', 'distributed'] as const)(
   '%s: when all disks are nearly full, a table can be dropped, and each gets its room back',
-  { timeout: LIMIT_MS },
+  { tags: 'slow', timeout: LIMIT_MS },
   async (topology, { skip }) => {
     const site = new Site(mkdtempSync(join(tmpdir(), 'alopex-full-')))
     const disks = ['a', 'b', 'c'].map((name) => join(site.folder, name))

@@ -21,7 +21,7 @@ describe.each([
   ['replicas', false],
   ['ranges', true],
 ])('with %s', { timeout: LIMIT_MS }, (_, isDistributed) => {
-  test('a value that travels longer than an election takes is committed without one', async () => {
+  test('a value that travels longer than an election takes is committed without one', { tags: 'slow' }, async () => {
     const { network, ask } = await start(isDistributed)
     const before = await ask('select term from alopex_replication')
     network.bytesPerSecond = 64_000
@@ -31,7 +31,9 @@ describe.each([
     expect(await ask('select term from alopex_replication')).toEqual(before)
   })
 
-  test('a transaction whose way to the primary is dropped in silence ends on both nodes', async () => {
+  test('a transaction whose way to the primary is dropped in silence ends on both nodes', {
+    tags: 'slow',
+  }, async () => {
     const { nodes, network, connect, ask, second } = await start(isDistributed)
     const passed = await connect(second)
     await until(async () => (await passed('table t')).length === 1)
@@ -43,7 +45,10 @@ describe.each([
   })
 })
 
-test('a query whose way to a replica is dropped in silence can be asked again', { timeout: LIMIT_MS }, async () => {
+test('a query whose way to a replica is dropped in silence can be asked again', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { nodes, network, ask } = await start(false)
   await ask("set alopex.read_from = 'replica'")
   await until(async () => (await ask('select pg_is_in_recovery() as is_replica from t'))[0].is_replica)
@@ -53,6 +58,7 @@ test('a query whose way to a replica is dropped in silence can be asked again', 
 })
 
 test('a range whose leader is cut off from the coordinator alone is led by the third node', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const { nodes, network, ask } = await start(true)
@@ -62,7 +68,10 @@ test('a range whose leader is cut off from the coordinator alone is led by the t
   expect(await ask('select note from t')).toEqual([{ note: 'new' }])
 })
 
-test('a replica is not promoted by force past a witness that it reaches', { timeout: LIMIT_MS }, async () => {
+test('a replica is not promoted by force past a witness that it reaches', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const nodes = await Nodes.start(5000, undefined, false, 'witness')
   onTestFinished(() => nodes.dispose(), LIMIT_MS)
   nodes.network.cut((from, to) => from !== 'c' && to !== 'c')
@@ -77,6 +86,7 @@ test('a replica is not promoted by force past a witness that it reaches', { time
 })
 
 test('a primary whose entries are stuck is replaced, though its heartbeats get through', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const { nodes, network, ask, second } = await start(false)

@@ -9,7 +9,7 @@ import { Site } from './site.ts'
 
 test.runIf(process.platform === 'linux').for(['replicated', 'distributed'] as const)(
   '%s',
-  { timeout: LIMIT_MS },
+  { tags: 'slow', timeout: LIMIT_MS },
   async (topology) => {
     const site = new Site(mkdtempSync(join(tmpdir(), 'alopex-stalled-')))
     const env = { LD_PRELOAD: join(site.folder, 'stall.so'), STALL_FILE: join(site.folder, 'stall') }

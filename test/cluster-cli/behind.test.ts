@@ -19,7 +19,7 @@ test('backup --follow does not wait for a witness', { timeout: LIMIT_MS }, async
   })
 })
 
-test('at a read replica, with its primary and without', { timeout: LIMIT_MS }, async () => {
+test('at a read replica, with its primary and without', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('first', '--mode', 'primary')
   const reading = await start(
@@ -64,7 +64,7 @@ test('at a read replica, with its primary and without', { timeout: LIMIT_MS }, a
   process.kill(reading.pid, 'SIGCONT')
 })
 
-test('a replica that has lost its primary exports what it has', { timeout: LIMIT_MS }, async () => {
+test('a replica that has lost its primary exports what it has', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('first', '--mode', 'primary')
   const replica = await start('second', '--mode', 'replica', ...following(primary), '-c', 'alopex.cluster_timeout=2s')

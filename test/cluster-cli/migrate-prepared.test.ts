@@ -4,7 +4,10 @@ import { expect, onTestFinished, test } from 'vitest'
 import { migrate } from '../../cluster-cli/migrate/migrate.ts'
 import { ask, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 
-test('a switch that is refused ends no session, and goes through later', { timeout: LIMIT_MS }, async () => {
+test('a switch that is refused ends no session, and goes through later', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const [source, target] = await Promise.all([start('source', '-c', 'max_prepared_transactions=1'), start('target')])
   const at = (port: number) => ({ host: '127.0.0.1', port, user: 'postgres', database: 'postgres' })

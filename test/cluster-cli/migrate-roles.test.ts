@@ -4,7 +4,7 @@ import { migrate } from '../../cluster-cli/migrate/migrate.ts'
 import { ask, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
 
-test('comments that stay behind, and roles that may do more', { timeout: LIMIT_MS }, async () => {
+test('comments that stay behind, and roles that may do more', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const [source, target] = await Promise.all([start('source'), start('target')])
   await ask(target, 'create role boss superuser')

@@ -22,7 +22,7 @@ const SEEN = `TABLE "odd; schema"."a ""table""" ORDER BY 1; TABLE parent ORDER B
   TABLE lenient ORDER BY 1; SELECT conname, convalidated FROM pg_constraint WHERE conname IN ('positive', 'below') ORDER BY 1;
   SET ROLE clerk; TABLE parent`
 
-test('an empty database is not moved onto itself', { timeout: LIMIT_MS }, async () => {
+test('an empty database is not moved onto itself', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('a', '--mode', 'primary')
   const replica = await start('b', '--mode', 'replica', ...following(primary))
@@ -95,7 +95,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     return client
   }
 
-  test('a schema public that was made anew stays closed to others', { timeout: LIMIT_MS }, async () => {
+  test('a schema public that was made anew stays closed to others', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('closed_schema', 'DROP SCHEMA public; CREATE SCHEMA public; CREATE TABLE t (a int)')
     expect(await migrate('closed_schema').ended).toMatchObject({ code: 0 })
     expect(await run(target, 'closed_schema', "SELECT has_schema_privilege('pg_monitor', 'public', 'USAGE')")).toBe(
@@ -107,7 +107,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   const leftAtSource = (database: string): Promise<string> =>
     run(source, database, 'select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)')
 
-  test('a target that has lost to another one is not called switched', { timeout: LIMIT_MS }, async () => {
+  test('a target that has lost to another one is not called switched', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make('courted', 'create table t (id int primary key)')
     const live = migrate('courted', '--live')
     await live.isCurrent()
@@ -120,6 +123,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   })
 
   test('a switch that was undone is not ended while another has stopped writes', {
+    tags: 'slow',
     timeout: 2 * LIMIT_MS,
   }, async () => {
     await make('twice', 'create table t (id int primary key)')
@@ -144,7 +148,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'fresh', 'table t')).toBe('1\n')
   })
 
-  test('rows without a key are found together, and as many as have gone', { timeout: LIMIT_MS }, async () => {
+  test('rows without a key are found together, and as many as have gone', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'unkeyed',
       `CREATE TABLE t (place numeric, texts text COLLATE "POSIX", times json, nth char(3) COLLATE "C");
@@ -192,7 +199,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
 
   test.runIf(kind === 'alopex')(
     'the target leaves sagas to the source until the switch',
-    { timeout: LIMIT_MS },
+    { tags: 'slow', timeout: LIMIT_MS },
     async () => {
       await make('sagas', "select alopex_enable('sagas')")
       // As the session that runs it.
@@ -265,7 +272,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'refilled', 'table t')).toBe('2\n')
   })
 
-  test('a switch that is undone while it waits for the target fails', { timeout: LIMIT_MS }, async () => {
+  test('a switch that is undone while it waits for the target fails', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('undone', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
     await migrate('undone', '--live').isCurrent()
     const reader = await session(target, 'undone')
@@ -285,7 +292,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(source, 'undone', 'insert into t values (2); table t')).toBe('1\n2\n')
   })
 
-  test('a reader at the target does not keep the source closed', { timeout: LIMIT_MS }, async () => {
+  test('a reader at the target does not keep the source closed', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('held', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
     await migrate('held', '--live').isCurrent()
     const reader = await session(target, 'held')
@@ -297,24 +304,31 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'held', 'table t')).toBe('1\n')
   })
 
-  test.runIf(kind === 'alopex')('nor does a target that answers nobody', { timeout: LIMIT_MS }, async () => {
-    await make('frozen', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
-    await migrate('frozen', '--live').isCurrent()
-    const reader = await session(target, 'frozen')
-    await reader.query('begin; table t')
-    const switching = migrate('frozen', '--switch')
-    await untilWaiting(target)
-    process.kill(target.pid, 'SIGSTOP')
-    await switching.hasSaid('The source ')
-    process.kill(target.pid, 'SIGCONT')
-    expect((await switching.ended).said).toMatch(/the target does not answer.*takes writes again/s)
-    await run(source, 'frozen', 'insert into t values (1)')
-    await reader.query('commit')
-    expect((await migrate('frozen', '--switch').ended).code).toBe(0)
-    expect(await run(target, 'frozen', 'table t')).toBe('1\n')
-  })
+  test.runIf(kind === 'alopex')(
+    'nor does a target that answers nobody',
+    { tags: 'slow', timeout: LIMIT_MS },
+    async () => {
+      await make('frozen', 'create table t (id int primary key); alter table t add check (id > 0) not valid')
+      await migrate('frozen', '--live').isCurrent()
+      const reader = await session(target, 'frozen')
+      await reader.query('begin; table t')
+      const switching = migrate('frozen', '--switch')
+      await untilWaiting(target)
+      process.kill(target.pid, 'SIGSTOP')
+      await switching.hasSaid('The source ')
+      process.kill(target.pid, 'SIGCONT')
+      expect((await switching.ended).said).toMatch(/the target does not answer.*takes writes again/s)
+      await run(source, 'frozen', 'insert into t values (1)')
+      await reader.query('commit')
+      expect((await migrate('frozen', '--switch').ended).code).toBe(0)
+      expect(await run(target, 'frozen', 'table t')).toBe('1\n')
+    },
+  )
 
-  test('a switch says that it waits for a suspended --live, and takes XML', { timeout: LIMIT_MS }, async () => {
+  test('a switch says that it waits for a suspended --live, and takes XML', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'suspended',
       `create table t (x xml); insert into t values (E'<?xml version="1.0"?>\\n\\n<a/>'), (E'\\n\\n<b/>'), (''), (null);
@@ -330,7 +344,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'suspended', 'select count(*), count(x) from t')).toBe('4|3\n')
   })
 
-  test('a column that is replaced after the comparison stops the switch', { timeout: LIMIT_MS }, async () => {
+  test('a column that is replaced after the comparison stops the switch', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'replaced',
       `create table t (id int primary key, note text); insert into t values (1, 'old');
@@ -346,7 +363,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await switching.ended).toEqual({ code: 1, said: expect.stringContaining('"t" was made anew') })
   })
 
-  test("materialized views are filled in the source's time zone", { timeout: LIMIT_MS }, async () => {
+  test("materialized views are filled in the source's time zone", { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make(
       'zoned',
       `alter database zoned set timezone = 'Asia/Tokyo'; set timezone = 'Asia/Tokyo';
@@ -356,7 +373,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'zoned', 'table days')).toBe('2024-01-02\n')
   })
 
-  test("checks, indexes and generated columns go by the source's time zone", { timeout: LIMIT_MS }, async () => {
+  test("checks, indexes and generated columns go by the source's time zone", {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'eastern',
       `alter database eastern set timezone = 'Asia/Shanghai'; set timezone = 'Asia/Shanghai';
@@ -381,7 +401,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'eastern', found)).toBe('2024-01-02\n2024-01-02\n')
   })
 
-  test('a row without a key keeps its many times through two updates', { timeout: LIMIT_MS }, async () => {
+  test('a row without a key keeps its many times through two updates', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'times',
       `alter database times set timezone = 'Asia/Shanghai';
@@ -394,7 +417,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'times', 'select n, cardinality(at) from t')).toBe('2|500\n')
   })
 
-  test('materialized views lack rows whose deletion did not arrive', { timeout: LIMIT_MS }, async () => {
+  test('materialized views lack rows whose deletion did not arrive', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('gaps', 'create table t (n int); insert into t values (1); create materialized view m as table t')
     await migrate('gaps', '--live').isCurrent()
     await run(source, 'gaps', 'delete from t; insert into t values (2); refresh materialized view m')
@@ -402,7 +425,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'gaps', 'table t; table m')).toBe('2\n2\n')
   })
 
-  test('what the target computes otherwise is named', { timeout: LIMIT_MS }, async () => {
+  test('what the target computes otherwise is named', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await run(source, 'postgres', "create database german template template0 locale_provider icu icu_locale 'de'")
     await run(
       source,
@@ -475,7 +498,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await expect(run(source, 'odd', 'set role none; delete from t')).rejects.toThrow('has moved')
   })
 
-  test('an event trigger that writes does not keep the source closed', { timeout: LIMIT_MS }, async () => {
+  test('an event trigger that writes does not keep the source closed', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'logged',
       `create table t (a int primary key); create table commands (tag text);
@@ -541,7 +567,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     await arrived(1000)
   })
 
-  test('a view that is refreshed during the switch is so at the target too', { timeout: LIMIT_MS }, async () => {
+  test('a view that is refreshed during the switch is so at the target too', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'viewed',
       `create table t (id int primary key); create materialized view total as select count(*) from t;
@@ -559,6 +588,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   })
 
   test('rows swap their values under a deferrable constraint, in a transaction of many pieces', {
+    tags: 'slow',
     timeout: LIMIT_MS,
   }, async () => {
     await make(
@@ -584,7 +614,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await run(target, 'swapped', 'table seats order by 1; table emptied')).toBe('1|2\n2|1\n')
   })
 
-  test('a last column that is made anew stops it', { timeout: LIMIT_MS }, async () => {
+  test('a last column that is made anew stops it', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('renewed', 'create table t (id int primary key, note text)')
     const live = migrate('renewed', '--live')
     await live.isCurrent()
@@ -592,7 +622,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     expect(await live.ended).toMatchObject({ code: 1, said: expect.stringContaining('was made anew') })
   })
 
-  test('DDL stops it, and a target that differs is not switched to', { timeout: LIMIT_MS }, async () => {
+  test('DDL stops it, and a target that differs is not switched to', { tags: 'slow', timeout: LIMIT_MS }, async () => {
     await make('altered', 'create table t (id int primary key); insert into t values (1)')
     const live = migrate('altered', '--live')
     await live.isCurrent()
@@ -615,7 +645,10 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
     )
   })
 
-  test('a first copy begins again where a partitioned table has a foreign key', { timeout: LIMIT_MS }, async () => {
+  test('a first copy begins again where a partitioned table has a foreign key', {
+    tags: 'slow',
+    timeout: LIMIT_MS,
+  }, async () => {
     await make(
       'again',
       `create table a (id int primary key); create table b (id int primary key references a) partition by range (id);
@@ -632,6 +665,7 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
 })
 
 test('a database that gets its first table during a switch is not said to have moved', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const [source, target] = [await startAlopex(), await startAlopex()]
@@ -664,7 +698,7 @@ test('a database that gets its first table during a switch is not said to have m
 
 test.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   'templates of %s are moved, and what stays of a server is named',
-  { timeout: LIMIT_MS },
+  { tags: 'slow', timeout: LIMIT_MS },
   async (kind) => {
     const starting = kind === 'alopex' ? startAlopex() : startPostgres({ args: ['-c', 'wal_level=logical'] })
     const [source, target] = await Promise.all([starting, startAlopex()])
@@ -703,7 +737,10 @@ test.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   },
 )
 
-test('a read replica is refused as the source of changes, before any copy', { timeout: LIMIT_MS }, async () => {
+test('a read replica is refused as the source of changes, before any copy', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const primary = await start('first', '--mode', 'primary')
   await ask(primary, 'create table t (id int primary key)')

@@ -52,7 +52,10 @@ async function startFollowed(...tables: string[]) {
 const lead = (server: TestServer, table: string) =>
   ask(server, `select max(id), nextval('${table}_id_seq') > max(id) from ${table}`)
 
-test('one that was dropped, restarted or set back while the copy was away', { timeout: LIMIT_MS }, async () => {
+test('one that was dropped, restarted or set back while the copy was away', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const tables = ['dropped', 'restarted', 'set_back']
   const { server, follow, restored } = await startFollowed(...tables)
   await follow()
@@ -68,9 +71,7 @@ test('one that was dropped, restarted or set back while the copy was away', { ti
   expect(await ask(await restored('after', end), next)).toEqual([[1, 8]])
 })
 
-test('of a server that has grown into a cluster, and counts as that', {
-  timeout: LIMIT_MS,
-}, async () => {
+test('of a server that has grown into a cluster, and counts as that', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { start, server, archive, follow, restored } = await startFollowed('t')
   await follow()
   const replica = await start('second', '--mode', 'replica', ...following(server))

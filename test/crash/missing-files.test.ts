@@ -40,7 +40,7 @@ test('commits in a deleted log are saved, and a deleted folder takes no more', {
   await server.kill()
 })
 
-test('a MANIFEST that is cut short or outdated deletes nothing', { timeout: LIMIT_MS }, async () => {
+test('a MANIFEST that is cut short or outdated deletes nothing', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const server = await nodeStarter()('only')
   const { folder } = server
   await ask(server, 'create table t as select 1')
@@ -125,7 +125,7 @@ const WAYS_TO_REPLACE: Record<string, (folder: string) => void> = {
 
 test.each(Object.keys(WAYS_TO_REPLACE))(
   'a store is not touched by a running server %s',
-  { timeout: LIMIT_MS },
+  { tags: 'slow', timeout: LIMIT_MS },
   async (way) => {
     const server = await nodeStarter()('only')
     const { folder } = server

@@ -6,7 +6,10 @@ import { LIMIT_MS } from '../support/cluster.ts'
 import { kill, Project, ROOT } from '../support/project.ts'
 import { freePort } from '../support/server.ts'
 
-test('a coordinator spreads keys, and follows a shard to its replicas', { timeout: LIMIT_MS }, async () => {
+test('a coordinator spreads keys, and follows a shard to its replicas', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const project = new Project()
   await project.build('replication/replication.ts')
   cpSync(join(ROOT, 'docs/examples/shards'), project.folder, { recursive: true })

@@ -5,7 +5,7 @@ import { compileRowLoop } from '../../sql/executor/row-loop.ts'
 import { openEmbedded } from '../session/embedded.ts'
 import { column, env, execution, node, OID, values } from './fixture.ts'
 
-test('the first row of many slow ones', async () => {
+test('the first row of many slow ones', { tags: 'slow' }, async () => {
   const db = await openEmbedded()
   const slow = '(select count(*) from generate_series(1, 300000 + i * 0) s)'
   await db.ask('create sequence rows_made')

@@ -24,7 +24,10 @@ async function pair(script: string) {
   return { start, a, b: await start('b', '--mode', 'replica', ...following(a)) }
 }
 
-test('the command returns when all nodes write, with many databases too', { timeout: LIMIT_MS }, async () => {
+test('the command returns when all nodes write, with many databases too', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create sequence s')
   for (let n = 0; n < 11; n++) await sql(a, `create database d${n} template postgres`)
   expect(await command(b, 'consistency', 'ap')).toContain('it was cp')
@@ -35,7 +38,7 @@ test('the command returns when all nodes write, with many databases too', { time
   expect(a.said + b.said).not.toContain('MaxListeners')
 })
 
-test('sequences cycle apart, and subscriptions say that they rest', { timeout: LIMIT_MS }, async () => {
+test('sequences cycle apart, and subscriptions say that they rest', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b } = await pair(`create sequence up maxvalue 7 cycle; select setval('up', 6);
     create sequence down increment -2 minvalue 1 maxvalue 9 start 8 cycle`)
   await ask(
@@ -61,7 +64,7 @@ test('sequences cycle apart, and subscriptions say that they rest', { timeout: L
   expect(await drawn(a, 'up')).toBe('5,6,7,1,2')
 })
 
-test("a peer's copies count as before, behind the rows of all peers", { timeout: LIMIT_MS }, async () => {
+test("a peer's copies count as before, behind the rows of all peers", { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { start, a, b } = await pair(
     'create table t (id serial primary key, n int generated always as identity (increment -5)); create sequence bare',
   )
@@ -101,7 +104,10 @@ test("a peer's copies count as before, behind the rows of all peers", { timeout:
   expect(copy.said).toContain('ALTER SEQUENCE public.bare INCREMENT BY 1')
 })
 
-test('a reader that stays in its transaction does not hold up the way back', { timeout: LIMIT_MS }, async () => {
+test('a reader that stays in its transaction does not hold up the way back', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create table t (id serial primary key)')
   await command(a, 'consistency', 'ap')
   const reader = await connect(a)
@@ -112,7 +118,7 @@ test('a reader that stays in its transaction does not hold up the way back', { t
   expect(await ask(a, 'select alopex_consistency(), count(*)::int from t')).toEqual([['cp', 1]])
 })
 
-test('a prepared transaction on any peer is named, and all go on', { timeout: LIMIT_MS }, async () => {
+test('a prepared transaction on any peer is named, and all go on', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const preparing = ['-c', 'max_prepared_transactions=1']
   const a = await start('a', ...preparing)

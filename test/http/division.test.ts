@@ -41,7 +41,10 @@ async function proxyTo(newcomer: TestServer, before: (body: Body) => Promise<unk
   return `http://127.0.0.1:${(proxy.address() as AddressInfo).port}`
 }
 
-test('blocks are pushed in order, once, and before the node is listed', { timeout: LIMIT_MS }, async () => {
+test('blocks are pushed in order, once, and before the node is listed', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const [a, b] = await Promise.all([start('a'), start('b')])
   await sql(a, `${TABLE}; ${noise(13)}`)
@@ -102,7 +105,10 @@ test('blocks are pushed in order, once, and before the node is listed', { timeou
   await expect.poll(() => tipOf(b)).toBeNull()
 })
 
-test('a whole store is taken only from a cluster that lets the node in', { timeout: LIMIT_MS }, async () => {
+test('a whole store is taken only from a cluster that lets the node in', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const [a, b] = await Promise.all([start('a'), start('b')])
   await sql(a, TABLE)
@@ -128,7 +134,10 @@ test('a whole store is taken only from a cluster that lets the node in', { timeo
   expect(await sql(b, SUM)).toEqual(await sql(a, SUM))
 })
 
-test('a newcomer outlives a port that is taken, and a primary that is silent', { timeout: LIMIT_MS }, async () => {
+test('a newcomer outlives a port that is taken, and a primary that is silent', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const squatter = createServer().listen(0, '127.0.0.1')
   onTestFinished(() => void squatter.close())

@@ -186,7 +186,7 @@ test('a copy can be told to leave unfinished sagas alone', async () => {
   await expect.poll(() => sql(second, 'select state from alopex.sagas')).toEqual([['committed']])
 })
 
-test('a restored copy holds the sagas of its backup, and runs its own', async () => {
+test('a restored copy holds the sagas of its backup, and runs its own', { tags: 'slow' }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-sagas-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const original = await startAlopex({ args: ['-c', 'alopex.resume_work=off'] })

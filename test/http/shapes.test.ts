@@ -235,7 +235,7 @@ test('nodes write apart, merge on heal, and become replicas again', { timeout: L
   await expect(ticket(a)).rejects.toMatchObject({ code: '57P03' })
 })
 
-test('a number that is drawn during a switch is not given again', { timeout: LIMIT_MS }, async () => {
+test('a number that is drawn during a switch is not given again', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const [a, b] = await Promise.all([start('a'), start('b')])
   await sql(a, 'create sequence tickets')
@@ -257,7 +257,10 @@ test('a number that is drawn during a switch is not given again', { timeout: LIM
   }
 })
 
-test('a primary that closes does not wait for a replica that is gone', { timeout: LIMIT_MS }, async () => {
+test('a primary that closes does not wait for a replica that is gone', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary', '--replication', 'sync', '-c', 'alopex.sync_timeout=1h')
   const b = await start('b', '--mode', 'replica', ...following(a))
@@ -274,7 +277,7 @@ test('a primary that closes does not wait for a replica that is gone', { timeout
   expect([code, await inserting]).toEqual([0, 'not answered'])
 })
 
-test('on the way back to cp the primary does not write alone', { timeout: LIMIT_MS }, async () => {
+test('on the way back to cp the primary does not write alone', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await sql(a, 'create table t (id int primary key)')
@@ -291,7 +294,7 @@ test('on the way back to cp the primary does not write alone', { timeout: LIMIT_
   expect(await inserted()).toEqual([])
 })
 
-test('sequences go on behind the rows of a peer that was removed', { timeout: LIMIT_MS }, async () => {
+test('sequences go on behind the rows of a peer that was removed', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await sql(
@@ -312,7 +315,10 @@ test('sequences go on behind the rows of a peer that was removed', { timeout: LI
   expect(await sql(a, 'insert into t default values returning id, own, down')).toEqual(next)
 })
 
-test("a replica's door says to try again only where nothing was written", { timeout: LIMIT_MS }, async () => {
+test("a replica's door says to try again only where nothing was written", {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await sql(a, 'create table t (id int)')
@@ -337,7 +343,7 @@ test("a replica's door says to try again only where nothing was written", { time
   expect(await sql(a, `select id from t where id = any ('{${refused}}')`)).toEqual([])
 })
 
-test('a peer that has missed its welcome is let in again', { timeout: LIMIT_MS }, async () => {
+test('a peer that has missed its welcome is let in again', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await sql(a, 'create table t (id int primary key)')
@@ -354,7 +360,10 @@ test('a peer that has missed its welcome is let in again', { timeout: LIMIT_MS }
   await expect.poll(() => inserted(b)).toEqual([])
 })
 
-test('a peer stops in order while it joins a silent primary, and goes on later', { timeout: LIMIT_MS }, async () => {
+test('a peer stops in order while it joins a silent primary, and goes on later', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await sql(a, 'create table t (id int primary key)')

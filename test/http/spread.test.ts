@@ -96,7 +96,7 @@ async function writeScatteredRows(a: TestServer): Promise<void> {
   expect(await sql(a, `select ${counts}`)).toEqual([[20000, 500, 19500, 21000]])
 }
 
-test('routes, quorums and walks tell where the rows are', { timeout: LIMIT_MS }, async () => {
+test('routes, quorums and walks tell where the rows are', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'cluster', '-c', 'alopex.kv_shards=2', '-c', 'alopex.balance=off')
   const [b, c] = await Promise.all([

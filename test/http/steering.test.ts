@@ -37,7 +37,10 @@ test('ALTER CLUSTER is the call of a function', async () => {
   for (const [text, answer] of Object.entries(said)) expect(await read(text)).toBe(answer)
 })
 
-test('a cluster is made by SQL and by commands, and switches as it was configured', { timeout: LIMIT_MS }, async () => {
+test('a cluster is made by SQL and by commands, and switches as it was configured', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const [a, b, nameless] = await Promise.all([
     start('a', '--consistency', 'ap', '--consistency-nodes', '3'),

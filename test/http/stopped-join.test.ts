@@ -6,7 +6,7 @@ import { LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 import { http, sql } from '../support/doors.ts'
 import type { TestServer } from '../support/server.ts'
 
-test('a first join, and a later one', { timeout: LIMIT_MS }, async () => {
+test('a first join, and a later one', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const place = ['--host', '127.0.0.1', '--advertise', '127.0.0.1']
   const [a, b] = await Promise.all([start('a', '--mode', 'primary', ...place), start('b', ...place)])

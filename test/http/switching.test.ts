@@ -22,7 +22,10 @@ async function switchTo(consistency: string, ...nodes: TestServer[]): Promise<vo
   await untilWriting(consistency, ...nodes)
 }
 
-test('event triggers that raise stop no switch, and stay as they were', { timeout: LIMIT_MS }, async () => {
+test('event triggers that raise stop no switch, and stay as they were', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair(`create sequence s; create table t (id serial primary key);
     create function guard() returns event_trigger language plpgsql as $$ begin raise 'no DDL here'; end $$;
     create event trigger drops on sql_drop execute function guard();
@@ -37,7 +40,7 @@ test('event triggers that raise stop no switch, and stay as they were', { timeou
   await expect(ask(a, 'drop table t')).rejects.toThrow('no DDL here')
 })
 
-test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS }, async () => {
+test('the way back waits for a peer that is still opening', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const many = Array.from({ length: 300 }, (_, n) => `create sequence s${n}`)
   const { a, b } = await pair(['create sequence s', ...many].join(';'))
   await ask(a, "select alopex_set_consistency('ap')")
@@ -48,7 +51,10 @@ test('the way back waits for a peer that is still opening', { timeout: LIMIT_MS 
   await untilWriting('cp', a, b)
 })
 
-test('a member starts where it cannot write its notes, as on a full disk', { timeout: LIMIT_MS }, async () => {
+test('a member starts where it cannot write its notes, as on a full disk', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create sequence s')
   await b.stop()
   mkdirSync(join(b.folder, 'node.json.new'))
@@ -56,7 +62,10 @@ test('a member starts where it cannot write its notes, as on a full disk', { tim
   await untilWriting('cp', a, b)
 })
 
-test('all write on where a node cannot note the way back, as on a full disk', { timeout: LIMIT_MS }, async () => {
+test('all write on where a node cannot note the way back, as on a full disk', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create sequence s')
   await switchTo('ap', a, b)
   for (const node of [a, b]) {
@@ -69,7 +78,7 @@ test('all write on where a node cannot note the way back, as on a full disk', { 
   await switchTo('cp', a, b)
 })
 
-test('nodes do not part again without a peer that is not back yet', { timeout: LIMIT_MS }, async () => {
+test('nodes do not part again without a peer that is not back yet', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { start, a, b } = await pair('create sequence s; create table t (id serial primary key)')
   const c = await start('c', '--mode', 'replica', ...following(a))
   await switchTo('ap', a, b, c)
@@ -81,7 +90,10 @@ test('nodes do not part again without a peer that is not back yet', { timeout: L
   await untilWriting('cp', c)
 })
 
-test("a database's default role does not hold for the nodes' own sessions", { timeout: LIMIT_MS }, async () => {
+test("a database's default role does not hold for the nodes' own sessions", {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create sequence s; create table t (id serial primary key); create role app')
   await ask(a, 'grant all on s to app; alter database postgres set role = app')
   for (const consistency of ['ap', 'cp']) {
@@ -100,7 +112,10 @@ test('a replica by division goes by the settings that came with its store', { ti
   expect(await ask(b, shown)).toEqual([['7MB', '3']])
 })
 
-test('sequences with the widest steps and the narrowest types are dealt', { timeout: LIMIT_MS }, async () => {
+test('sequences with the widest steps and the narrowest types are dealt', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair(`create sequence s; create sequence up increment ${2n ** 62n} minvalue ${-(2n ** 63n)};
     create sequence down increment ${-(2n ** 63n)} maxvalue ${2n ** 63n - 1n} cycle;
     create sequence small as smallint increment 20000 minvalue -32768; create sequence back as int increment -2000000000 maxvalue 2147483647`)
@@ -116,7 +131,7 @@ test('sequences with the widest steps and the narrowest types are dealt', { time
   expect(await ask(a, "select nextval('small')")).toEqual([['27232']])
 })
 
-test('what is renamed during the switch is as before afterwards', { timeout: LIMIT_MS }, async () => {
+test('what is renamed during the switch is as before afterwards', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b } = await pair(`create sequence s; create table t (id serial primary key); insert into t default values;
     create table z (id int primary key)`)
   const SYNCING =
@@ -141,7 +156,10 @@ test('what is renamed during the switch is as before afterwards', { timeout: LIM
   expect(await ask(a, SYNCING)).toEqual([])
 })
 
-test('an open transaction on another peer holds the way back up, and is named', { timeout: LIMIT_MS }, async () => {
+test('an open transaction on another peer holds the way back up, and is named', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await pair('create sequence s; create table t (n int primary key)')
   await switchTo('ap', a, b)
   const writer = await connect(b)

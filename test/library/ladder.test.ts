@@ -29,6 +29,7 @@ async function embedded(folder: string, text: string): Promise<unknown[]> {
 }
 
 test('a program stands in for a node, at the address that it had, and does not stay the primary', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const start = nodeStarter()
@@ -49,7 +50,10 @@ test('a program stands in for a node, at the address that it had, and does not s
   await expect.poll(() => db.query('SELECT 1').catch(() => undefined)).toHaveLength(1)
 })
 
-test('programs on two nodes hand the lead on to the server on the third', { timeout: LIMIT_MS }, async () => {
+test('programs on two nodes hand the lead on to the server on the third', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   const b = await start('b', '--mode', 'replica', ...following(a))
@@ -66,7 +70,10 @@ test('programs on two nodes hand the lead on to the server on the third', { time
   await untilAnswer(c, "SELECT name FROM alopex_nodes WHERE role = 'primary'", before)
 })
 
-test('the guest of a replica is told when its state on the primary is lost', { timeout: LIMIT_MS }, async () => {
+test('the guest of a replica is told when its state on the primary is lost', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   const b = await start('b', '--mode', 'replica', ...following(a))
@@ -100,7 +107,7 @@ test('a folder is not opened while another process copies it anew', { timeout: L
   expect(await ask(a, 'SELECT 1')).toEqual([[1]])
 })
 
-test('a guest stays one while its server changes the consistency', { timeout: LIMIT_MS }, async () => {
+test('a guest stays one while its server changes the consistency', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await ask(a, 'CREATE TABLE t (id text PRIMARY KEY)')
@@ -165,6 +172,7 @@ test('embedded, server, replicated, and embedded again', { timeout: LIMIT_MS }, 
 })
 
 test("a replica's guest has its own settings, and its live query outlasts distribution", {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const start = nodeStarter()

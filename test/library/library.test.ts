@@ -99,7 +99,9 @@ test('a table with vectors', async () => {
   expect(await db.query("SELECT vec FROM docs WHERE id = 'near'")).toEqual([{ vec: [0.1, 0.2, 0.3] }])
 })
 
-test("a program is warned of transactions that wait for each other's sessions, and of options that are none", async () => {
+test("a program is warned of transactions that wait for each other's sessions, and of options that are none", {
+  tags: 'slow',
+}, async () => {
   const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
   onTestFinished(() => warn.mockRestore())
   const db = await open(Config.default().path(':memory:').sessions(1))
@@ -302,7 +304,7 @@ test('a second process joins the first, and takes over when it ends', async () =
   expect((await counts.next()).value).toEqual([{ count: 3 }])
 })
 
-test.skipIf(autoThreads() === 1)("queries' threads start without their program's flags", async () => {
+test.skipIf(autoThreads() === 1)("queries' threads start without their program's flags", { tags: 'slow' }, async () => {
   const program = `
     import { Database } from ${JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)}
     const db = await Database.open(${JSON.stringify(temporaryFolder())})
@@ -322,6 +324,7 @@ test.skipIf(autoThreads() === 1)("queries' threads start without their program's
 
 test.for(['', 'await db.pool.end(); console.log(1)', 'await db.close(); console.log(1)'])(
   'a guest ends by itself once it has all its answers: %s',
+  { tags: 'slow' },
   async (ending) => {
     const server = await startAlopex()
     onTestFinished(() => server.dispose())
@@ -376,7 +379,9 @@ test('a server takes the folder over between transactions of a program, and agai
   await expect.poll(async () => (await counts.next()).value).toEqual([{ count: written }])
 })
 
-test('a server waits for a transaction of seconds, and for such that follow each other without a gap', async () => {
+test('a server waits for a transaction of seconds, and for such that follow each other without a gap', {
+  tags: 'slow',
+}, async () => {
   const folder = temporaryFolder()
   const db = await open(folder)
   await db.execute('CREATE TABLE t (n int)')
@@ -866,7 +871,7 @@ test('a live query follows large objects, and a vector keeps the sign of its zer
   expect((await rows.next()).value).toEqual([{ data: 'b', zero: '[-0]' }])
 })
 
-test('a guest that closes takes its open transaction along', async () => {
+test('a guest that closes takes its open transaction along', { tags: 'slow' }, async () => {
   const folder = temporaryFolder()
   const [host, guest] = [await open(folder), await open(folder)]
   await host.execute('CREATE TABLE t (n int PRIMARY KEY)')

@@ -44,6 +44,7 @@ test('a folder that one program opens twice is one database', async () => {
 
 test.each(['closes', 'is terminated'])(
   'threads that open one folder lose nothing, also when the first one %s',
+  { tags: 'slow' },
   async (end) => {
     const folder = temporaryFolder()
     const program = join(temporaryFolder(), 'thread.mjs')
@@ -78,25 +79,29 @@ test.each(['closes', 'is terminated'])(
   },
 )
 
-test.each(['cp', 'ap'])("a node's folder opens after an attempt that has failed: %s", async (consistency) => {
-  const folder = temporaryFolder()
-  const server = await startAlopex({ folder, args: ['--mode', 'primary', '--consistency', consistency] })
-  if (consistency === 'ap') await nodeStarter()('b', '--mode', 'replica', ...following(server))
-  const identity = () => JSON.parse(readFileSync(join(folder, 'node.json'), 'utf8'))
-  await expect.poll(() => identity().apart !== undefined).toBe(consistency === 'ap')
-  await expect.poll(() => sql(server, 'SELECT 1').catch(() => undefined)).toEqual([[1]])
-  await server.stop()
-  const { port } = identity()
-  const other = createServer().listen(port, '127.0.0.1')
-  await once(other, 'listening')
-  await expect(Database.open(folder)).rejects.toThrow(/could not listen|already in use/)
-  await other[Symbol.asyncDispose]()
-  expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
-})
+test.each(['cp', 'ap'])(
+  "a node's folder opens after an attempt that has failed: %s",
+  { tags: 'slow' },
+  async (consistency) => {
+    const folder = temporaryFolder()
+    const server = await startAlopex({ folder, args: ['--mode', 'primary', '--consistency', consistency] })
+    if (consistency === 'ap') await nodeStarter()('b', '--mode', 'replica', ...following(server))
+    const identity = () => JSON.parse(readFileSync(join(folder, 'node.json'), 'utf8'))
+    await expect.poll(() => identity().apart !== undefined).toBe(consistency === 'ap')
+    await expect.poll(() => sql(server, 'SELECT 1').catch(() => undefined)).toEqual([[1]])
+    await server.stop()
+    const { port } = identity()
+    const other = createServer().listen(port, '127.0.0.1')
+    await once(other, 'listening')
+    await expect(Database.open(folder)).rejects.toThrow(/could not listen|already in use/)
+    await other[Symbol.asyncDispose]()
+    expect(await (await open(folder)).query('SELECT 1 AS n')).toEqual([{ n: 1 }])
+  },
+)
 
 const LIBRARY = JSON.stringify(new URL('../../server/library/alopex.ts', import.meta.url).href)
 
-test('a folder opens after attempts that found no file descriptor', async () => {
+test('a folder opens after attempts that found no file descriptor', { tags: 'slow' }, async () => {
   const program = join(temporaryFolder(), 'program.mjs')
   writeFileSync(
     program,
@@ -175,6 +180,7 @@ test('a guest takes over the folder that it has opened, or none', async () => {
 
 test.each(['execute', 'pool.query'])(
   "a host that waits for a guest's lock does not end meanwhile: %s",
+  { tags: 'slow' },
   async (call) => {
     const [folder, program] = [temporaryFolder(), join(temporaryFolder(), 'host.mjs')]
     writeFileSync(
@@ -204,7 +210,7 @@ test.each(['execute', 'pool.query'])(
   },
 )
 
-test('a host stays for a guest that comes while it waits', async () => {
+test('a host stays for a guest that comes while it waits', { tags: 'slow' }, async () => {
   const [folder, program] = [temporaryFolder(), join(temporaryFolder(), 'host.mjs')]
   writeFileSync(
     program,

@@ -33,7 +33,10 @@ test('a query object may say null for what it leaves out, as pg-cursor does', as
   expect(rows).toEqual([['7']])
 })
 
-test('a statement that waits long for a savepoint is warned of, and still runs', { timeout: 60_000 }, async () => {
+test('a statement that waits long for a savepoint is warned of, and still runs', {
+  tags: 'slow',
+  timeout: 60_000,
+}, async () => {
   const [[warning]] = await (await open()).transaction((tx) =>
     Promise.all([tx.transaction(() => once(process, 'warning')), tx.query('select 1')]),
   )

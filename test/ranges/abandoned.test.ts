@@ -18,7 +18,10 @@ const filled = (name: string): string =>
   `create table ${name} (id int primary key, n int unique); insert into ${name} select i, i from generate_series(1, 100) i`
 const SUMS = "select (select sum(n) from first)::int, (select sum(n) from last)::int, to_regclass('lost')"
 
-test('a lost range is passed over when its tables are dropped, and no sooner', { timeout: LIMIT_MS }, async () => {
+test('a lost range is passed over when its tables are dropped, and no sooner', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-abandoned-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const start = nodeStarter()

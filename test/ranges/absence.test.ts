@@ -8,7 +8,7 @@ import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { takeFrom } from '../../cluster-cli/backup/take.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
-test('a range without a majority stops alone, and comes back whole', { timeout: LIMIT_MS }, async () => {
+test('a range without a majority stops alone, and comes back whole', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'cluster')
   const [b, c, d, e] = [
@@ -70,7 +70,7 @@ test('a range without a majority stops alone, and comes back whole', { timeout: 
   await untilAnswer(b, 'select n from t order by id', [[4], [2]])
 })
 
-test('a split or merge waits for a leader as long as a commit does', { timeout: LIMIT_MS }, async () => {
+test('a split or merge waits for a leader as long as a commit does', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'cluster', '-c', 'alopex.cluster_timeout=2min')
   const b = await start('b', '--mode', 'replica', ...following(a))

@@ -17,7 +17,7 @@ async function atOnce(node: TestServer, calls: string[]): Promise<string[]> {
   return await Promise.all(calls.map((call, i) => clients[i]!.query(`select ${call}`).then(() => 'done', String)))
 }
 
-test('two removals leave a range its majority', { timeout: LIMIT_MS }, async () => {
+test('two removals leave a range its majority', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const [a] = await cluster('cluster', 'bcde')
   await ask(a, "select alopex_split('t', 1)")
   await ask(a, "select alopex_move(range, '{b,c,d}'::text[]) from alopex_route('t', 1)")
@@ -26,7 +26,7 @@ test('two removals leave a range its majority', { timeout: LIMIT_MS }, async () 
   expect(await ask(a, 'select id from t order by id')).toEqual([[1], [2]])
 })
 
-test('no range moves onto a node that is being removed', { timeout: LIMIT_MS }, async () => {
+test('no range moves onto a node that is being removed', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const [a] = await cluster('cluster', 'bc')
   await ask(a, "select alopex_split('t', 1)")
   const [[range]] = (await ask(a, "select range from alopex_route('t', 1)")) as [[number]]
@@ -35,13 +35,16 @@ test('no range moves onto a node that is being removed', { timeout: LIMIT_MS }, 
   await ask(a, 'insert into t values (2)')
 })
 
-test('one node does not drain', { timeout: LIMIT_MS }, async () => {
+test('one node does not drain', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const [a] = await cluster('cluster', 'bc')
   await atOnce(a, ["alopex_drain('b')", "alopex_drain('c')", "alopex_drain('a')"])
   await untilAnswer(a, 'select count(*) > 0 from alopex_nodes where not draining', [[true]])
 })
 
-test('a voter stays where the others that are there would be no majority', { timeout: LIMIT_MS }, async () => {
+test('a voter stays where the others that are there would be no majority', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const [a, , , d, e] = await cluster('primary', 'bcde')
   await Promise.all([d!.kill(), e!.kill()])
   await untilAnswer(a, "select count(*)::int from alopex_nodes where state = 'unreachable'", [[2]])
@@ -50,7 +53,7 @@ test('a voter stays where the others that are there would be no majority', { tim
   await ask(a, 'insert into t values (2)')
 })
 
-test('ranges that all nodes hold keep their majority too', { timeout: LIMIT_MS }, async () => {
+test('ranges that all nodes hold keep their majority too', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const [a, , c] = await cluster('cluster', 'bc')
   await c!.kill()
   await untilAnswer(a, "select name from alopex_nodes where state = 'unreachable'", [['c']])
@@ -59,7 +62,7 @@ test('ranges that all nodes hold keep their majority too', { timeout: LIMIT_MS }
   await ask(a, 'insert into t values (2)')
 })
 
-test('a node that replaces one of five gets its vote', { timeout: LIMIT_MS }, async () => {
+test('a node that replaces one of five gets its vote', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const [a, b, c] = await cluster('primary', 'bcde')
   await ask(a, "select alopex_node_remove('e')")
   await nodeStarter()('f', '--mode', 'replica', ...following(a))

@@ -58,12 +58,8 @@ const PLANTED: Record<string, () => void> = {
   },
 }
 
-test.each(Object.keys(PLANTED))(
-  'a storm finds it when %s',
-  async (name) => {
-    PLANTED[name]!()
-    for (let seed = 2; seed <= 300; seed += 2) if ((await clusterStorm(seed)).broken.length > 0) return
-    expect.fail('150 storms have not found it')
-  },
-  LIMIT_MS,
-)
+test.each(Object.keys(PLANTED))('a storm finds it when %s', { tags: 'slow', timeout: LIMIT_MS }, async (name) => {
+  PLANTED[name]!()
+  for (let seed = 2; seed <= 300; seed += 2) if ((await clusterStorm(seed)).broken.length > 0) return
+  expect.fail('150 storms have not found it')
+})

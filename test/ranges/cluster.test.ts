@@ -100,7 +100,10 @@ test('a recover that is refused leaves no folder', { timeout: LIMIT_MS }, async 
   }
 })
 
-test('commands that start and stop take turns, however they name the folder', { timeout: LIMIT_MS }, async () => {
+test('commands that start and stop take turns, however they name the folder', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   symlinkSync('two', join(folder, 'link'))
   const port = await freePorts()
   expect(
@@ -114,7 +117,7 @@ test('commands that start and stop take turns, however they name the folder', { 
   expect(await freePortFrom(port)).toBe(port)
 })
 
-test('a stop says for which node it waits', { timeout: LIMIT_MS }, async () => {
+test('a stop says for which node it waits', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const port = await freePorts()
   await cluster('init', '--data', 'frozen', '--nodes', '1', '--port', `${port}`, '--cluster-port', `${port + 1}`)
   const pid = Number(readFileSync(join(folder, 'frozen', 'node1.pid'), 'utf8'))
@@ -125,7 +128,10 @@ test('a stop says for which node it waits', { timeout: LIMIT_MS }, async () => {
   expect(await once(stopping, 'close')).toEqual([0, null])
 })
 
-test('no empty cluster starts in the place of one whose stores are missing', { timeout: LIMIT_MS }, async () => {
+test('no empty cluster starts in the place of one whose stores are missing', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const port = await freePorts()
   await cluster('init', '--data', 'gone', '--nodes', '1', '--port', `${port}`, '--cluster-port', `${port + 1}`)
   onTestFinished(async () => void (await cluster('stop', '--data', 'gone')))
@@ -140,7 +146,7 @@ test('no empty cluster starts in the place of one whose stores are missing', { t
   expect((await cluster('start', '--data', 'gone')).code).toBe(0)
 })
 
-test('the former store of a node that has joined anew is named', { timeout: LIMIT_MS }, async () => {
+test('the former store of a node that has joined anew is named', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const port = await freePorts()
   const ofAnew = (...args: string[]) => cluster(...args, '--data', 'anew')
   await ofAnew('init', '--nodes', '3', '--port', `${port}`, '--cluster-port', `${port + 3}`)
@@ -216,7 +222,7 @@ test('transfers go on through all nodes while the leader and another are killed,
   for (const node of nodes) expect(await ask(node, audit(tellers.acknowledged))).toEqual(BALANCED)
 })
 
-test('status passes over a coordinator that is frozen', { timeout: LIMIT_MS }, async () => {
+test('status passes over a coordinator that is frozen', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   if ((await status()).nodes[0]!.state !== 'leading') {
     await psql(nodes[0]!, ['-c', "select alopex_switchover('node1')"])
     await until(async () => (await status()).nodes[0]!.state === 'leading')
@@ -231,6 +237,7 @@ test('status passes over a coordinator that is frozen', { timeout: LIMIT_MS }, a
 })
 
 test('a fourth node joins, the leader is decommissioned, and a check beside that finds nothing', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   expect(await cluster('decommission', 'node1')).toEqual({ code: 1, text: expect.stringContaining('only 2 would') })

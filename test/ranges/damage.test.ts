@@ -53,7 +53,7 @@ test('a member that has run without its node.json is not taken back', { timeout:
   await expect(b.start()).rejects.toThrow('has run as a server of its own')
 })
 
-test('nor is one that has begun another cluster meanwhile', { timeout: LIMIT_MS }, async () => {
+test('nor is one that has begun another cluster meanwhile', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   await start('b', '--mode', 'replica', ...following(a))

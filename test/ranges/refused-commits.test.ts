@@ -16,7 +16,10 @@ async function startNodes(...args: string[]) {
   return { a, b }
 }
 
-test('a sequence that went with it is written after those of later commits', { timeout: LIMIT_MS }, async () => {
+test('a sequence that went with it is written after those of later commits', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b } = await startNodes()
   await ask(a, 'create sequence first; create sequence second')
   const [one, other] = [await connect(a), await connect(a)]
@@ -30,7 +33,7 @@ test('a sequence that went with it is written after those of later commits', { t
   expect(await ask(a, "update t set n = nextval('first') where id = 1 returning n")).toEqual([[2]])
 })
 
-test('a transaction stays prepared, with its locks', { timeout: LIMIT_MS }, async () => {
+test('a transaction stays prepared, with its locks', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b } = await startNodes('-c', 'max_prepared_transactions=1')
   await ask(a, "begin; update t set n = n + 1; prepare transaction 'p'")
   await b.kill()

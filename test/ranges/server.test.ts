@@ -32,7 +32,7 @@ test('kill -9 under transfers, splits and merges loses nothing and leaves no hal
   await tellers.stop()
 })
 
-test('backups, restores at a moment and snapshots are whole', { timeout: LIMIT_MS }, async () => {
+test('backups, restores at a moment and snapshots are whole', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-cut-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const server = await nodeStarter()('alone')
@@ -72,7 +72,7 @@ test('backups, restores at a moment and snapshots are whole', { timeout: LIMIT_M
   await reader.close()
 })
 
-test('a store has cuts or replicas, and says so', { timeout: LIMIT_MS }, async () => {
+test('a store has cuts or replicas, and says so', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('first')
   await openBank(primary)

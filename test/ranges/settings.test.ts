@@ -2,7 +2,10 @@
 import { expect, test } from 'vitest'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 
-test('a new node coordinates with the settings that came with its copy', { timeout: LIMIT_MS }, async () => {
+test('a new node coordinates with the settings that came with its copy', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'cluster')
   const client = await connect(first)
@@ -25,7 +28,10 @@ test('a new node coordinates with the settings that came with its copy', { timeo
   await untilAnswer(second, settings, [['7MB', '3']])
 })
 
-test('a session that outlasts its coordinator keeps the defaults of its login', { timeout: LIMIT_MS }, async () => {
+test('a session that outlasts its coordinator keeps the defaults of its login', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'cluster')
   const second = await start('second', '--mode', 'replica', ...following(first))

@@ -105,7 +105,10 @@ test('a table that is dropped meanwhile is passed over', { timeout: LIMIT_MS }, 
   expect(await distributed).toMatchObject({ code: 0, out: expect.stringContaining('public.large was dropped') })
 })
 
-test('a server on its own does too, and a node joins by its cluster port', { timeout: LIMIT_MS }, async () => {
+test('a server on its own does too, and a node joins by its cluster port', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const alone = await nodeStarter()('alone')
   await ask(alone, TABLES)
   const stop = await writeThrough([alone])

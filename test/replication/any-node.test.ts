@@ -26,7 +26,7 @@ test.each(MODES)('pg_blocking_pids: %s', { timeout: LIMIT_MS }, async (mode) => 
   await waiting
 })
 
-test.each(MODES)('DROP DATABASE WITH (FORCE): %s', { timeout: LIMIT_MS }, async (mode) => {
+test.each(MODES)('DROP DATABASE WITH (FORCE): %s', { tags: 'slow', timeout: LIMIT_MS }, async (mode) => {
   const { primary, replica } = await startPair(mode)
   for (const afterwards of ['', 'create database d']) {
     await ask(replica, 'create database d')
@@ -45,33 +45,37 @@ test.each(MODES)('DROP DATABASE WITH (FORCE): %s', { timeout: LIMIT_MS }, async 
   }
 })
 
-test.each(MODES)('EXECUTE and a driver find each other’s statements: %s', { timeout: LIMIT_MS }, async (mode) => {
-  const client = await connect((await startPair(mode)).replica)
-  const rowsOf = async (query: string | pg.QueryConfig) => (await client.query(query)).rows
-  for (const name of 'abcde') await client.query({ name, text: 'select n + $1 as n from t', values: [1] })
-  await client.query({ name: 'writes', text: 'update t set n = 1' })
-  expect(await rowsOf('execute a(2)')).toEqual([{ n: 3 }])
-  expect(await rowsOf({ name: 'outer', text: 'execute b(3)' })).toEqual([{ n: 4 }])
-  expect(await rowsOf('explain (costs off) execute writes')).toContainEqual({ 'QUERY PLAN': 'Update on t' })
-  await client.query('begin; create table u as execute c(1); drop table t')
-  await expect(rowsOf('execute d(1)')).rejects.toMatchObject({ code: '42P01' })
-  await expect(rowsOf('execute d(1)')).rejects.toMatchObject({ code: '25P02' })
-  await client.query('rollback')
-  expect(await rowsOf('execute d(1)')).toEqual([{ n: 2 }])
-  await client.query('execute e(1); deallocate e')
-  await expect(rowsOf('execute e(1)')).rejects.toMatchObject({ code: '26000' })
+test.each(MODES)(
+  'EXECUTE and a driver find each other’s statements: %s',
+  { tags: 'slow', timeout: LIMIT_MS },
+  async (mode) => {
+    const client = await connect((await startPair(mode)).replica)
+    const rowsOf = async (query: string | pg.QueryConfig) => (await client.query(query)).rows
+    for (const name of 'abcde') await client.query({ name, text: 'select n + $1 as n from t', values: [1] })
+    await client.query({ name: 'writes', text: 'update t set n = 1' })
+    expect(await rowsOf('execute a(2)')).toEqual([{ n: 3 }])
+    expect(await rowsOf({ name: 'outer', text: 'execute b(3)' })).toEqual([{ n: 4 }])
+    expect(await rowsOf('explain (costs off) execute writes')).toContainEqual({ 'QUERY PLAN': 'Update on t' })
+    await client.query('begin; create table u as execute c(1); drop table t')
+    await expect(rowsOf('execute d(1)')).rejects.toMatchObject({ code: '42P01' })
+    await expect(rowsOf('execute d(1)')).rejects.toMatchObject({ code: '25P02' })
+    await client.query('rollback')
+    expect(await rowsOf('execute d(1)')).toEqual([{ n: 2 }])
+    await client.query('execute e(1); deallocate e')
+    await expect(rowsOf('execute e(1)')).rejects.toMatchObject({ code: '26000' })
 
-  await client.query('create table gone ()')
-  await client.query({ name: 'stale', text: 'table gone' })
-  await client.query('drop table gone')
-  expect(await client.query('deallocate all; prepare stale as select 2 as n; execute stale')).toMatchObject([
-    {},
-    {},
-    { rows: [{ n: 2 }] },
-  ])
+    await client.query('create table gone ()')
+    await client.query({ name: 'stale', text: 'table gone' })
+    await client.query('drop table gone')
+    expect(await client.query('deallocate all; prepare stale as select 2 as n; execute stale')).toMatchObject([
+      {},
+      {},
+      { rows: [{ n: 2 }] },
+    ])
 
-  await client.query('prepare p as table t')
-  // The driver sends no Parse for a statement that it believes to have prepared.
-  Object.assign(client.connection, { parsedStatements: { p: 'table t' } })
-  expect(await rowsOf({ name: 'p', text: 'table t' })).toEqual([{ n: 1 }])
-})
+    await client.query('prepare p as table t')
+    // The driver sends no Parse for a statement that it believes to have prepared.
+    Object.assign(client.connection, { parsedStatements: { p: 'table t' } })
+    expect(await rowsOf({ name: 'p', text: 'table t' })).toEqual([{ n: 1 }])
+  },
+)

@@ -10,7 +10,7 @@ import type { TestServer } from '../support/server.ts'
 test.each([
   ['a role', 'begin; set role clerk; commit'],
   ['a block', 'begin; set local role clerk'],
-])('behind a cancel request that is slow to arrive: %s', { timeout: LIMIT_MS }, async (_, before) => {
+])('behind a cancel request that is slow to arrive: %s', { tags: 'slow', timeout: LIMIT_MS }, async (_, before) => {
   const start = nodeStarter()
   let request: Passage | undefined
   // It arrives, but the replica does not hear that.

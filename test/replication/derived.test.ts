@@ -14,7 +14,7 @@ async function startPair(...args: string[]) {
   return { primary, replica, session, run }
 }
 
-test('a replica searches with a dictionary as it was altered', async () => {
+test('a replica searches with a dictionary as it was altered', { tags: 'slow' }, async () => {
   const { primary, run } = await startPair()
   await run(`create text search dictionary d (template = simple);
     create text search configuration c (copy = simple);
@@ -43,7 +43,7 @@ test('COMMIT PREPARED tells a token, by which other nodes show its rows', async 
   expect(told).toEqual(['alopex.session_token'])
 })
 
-test('a replica lists the prepared transactions', async () => {
+test('a replica lists the prepared transactions', { tags: 'slow' }, async () => {
   const { primary, run } = await startPair('-c', 'max_prepared_transactions=1')
   await run('create table t (n int)')
   await run(`begin; insert into t values (1); prepare transaction 'é'`)
@@ -54,7 +54,7 @@ test('a replica lists the prepared transactions', async () => {
   expect(await run('table pg_prepared_xacts')).toEqual([])
 })
 
-test('nodes do not part while a transaction is prepared', async () => {
+test('nodes do not part while a transaction is prepared', { tags: 'slow' }, async () => {
   const { primary, run } = await startPair('-c', 'max_prepared_transactions=1')
   await run('create table keyless (n int)')
   await run(`begin; insert into keyless values (1); prepare transaction 'p'`)
@@ -67,7 +67,7 @@ test('nodes do not part while a transaction is prepared', async () => {
   await ask(primary, part)
 })
 
-test('a replica gives up the graph of a dropped index once nobody can search it', async () => {
+test('a replica gives up the graph of a dropped index once nobody can search it', { tags: 'slow' }, async () => {
   const { replica, run } = await startPair()
   for (const table of ['gone', 'stays'])
     await run(`create table ${table} as select n, array[n, 1]::vector(2) v from generate_series(1, 2000) n;

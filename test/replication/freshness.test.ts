@@ -21,7 +21,7 @@ async function cancel(client: pg.Client & { processID?: number; secretKey?: numb
   await once(socket.resume(), 'close')
 }
 
-test('in the message of the query, and when connecting', { timeout: LIMIT_MS }, async () => {
+test('in the message of the query, and when connecting', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { primary, replica } = await pair()
   const [writer, reader] = [await connect(primary), await connect(replica)]
   const shown = async (client: pg.Client, text: string) => [await client.query(text)].flat().flatMap(({ rows }) => rows)
@@ -59,7 +59,10 @@ test('in the message of the query, and when connecting', { timeout: LIMIT_MS }, 
   expect(await shown(reader, 'table t')).toEqual([{ n: 80 }])
 })
 
-test('a cancel ends a first write, and spares the statement after its own', { timeout: LIMIT_MS }, async () => {
+test('a cancel ends a first write, and spares the statement after its own', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { primary, replica } = await pair()
   const client = await connect(replica)
   await client.query('table t')
@@ -76,7 +79,7 @@ test('a cancel ends a first write, and spares the statement after its own', { ti
   }
 })
 
-test('notices wait for a client that does not read', { timeout: LIMIT_MS }, async () => {
+test('notices wait for a client that does not read', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { primary, replica } = await pair()
   const client = await connect(replica)
   let notices = 0

@@ -177,7 +177,9 @@ async function threeAndLearner(): Promise<[Node, Node, Node, Node]> {
   return [first, second, third, learner]
 }
 
-test("the next leader shows the last one's unanswered commit only when that one's lease is over", async () => {
+test("the next leader shows the last one's unanswered commit only when that one's lease is over", {
+  tags: 'slow',
+}, async () => {
   const [first, second, third, learner] = await threeAndLearner()
   isSent = ({ kind }) => kind !== 'appended'
   const { index } = first.group.last
@@ -271,7 +273,9 @@ test('a leader that runs ahead answers alone, and learns that it was replaced', 
   await told
 })
 
-test('what a leader ran ahead with is agreed when nobody took its place, also after a restart', async () => {
+test('what a leader ran ahead with is agreed when nobody took its place, also after a restart', {
+  tags: 'slow',
+}, async () => {
   await three()
   const first = await leader()
   await put(await kvOf(first), 'a', 'shared')

@@ -54,61 +54,59 @@ const SUM = "select count(*)::int, md5(string_agg(md5(body), '' order by id)) fr
 const load = (from: number): string =>
   `insert into large select n, repeat(md5(n::text), 1250), array[n, 0] from generate_series(${from}, ${from + 999}) n`
 
-test(
-  'large commits arrive whole, and a replica that missed too many of them takes a copy and follows again',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary', '--replication', 'async')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    await ask(
-      first,
-      `create table large (id int primary key, body text, at vector(2));
+test('large commits arrive whole, and a replica that missed too many of them takes a copy and follows again', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary', '--replication', 'async')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await ask(
+    first,
+    `create table large (id int primary key, body text, at vector(2));
        create index on large using hnsw (at vector_l2_ops); ${load(1)}`,
-    )
-    await untilAnswer(second, SUM, await ask(first, SUM))
-    const reader = await connect(second)
-    await reader.query('set enable_seqscan = off; set alopex.max_staleness = 0')
-    const nearest = async () => (await reader.query("select id from large order by at <-> '[1500,0]' limit 1")).rows
-    expect(await nearest()).toEqual([{ id: 1000 }])
-    await ask(first, `delete from large where id <= 10; ${load(1001)}`)
-    expect(await nearest()).toEqual([{ id: 1500 }])
+  )
+  await untilAnswer(second, SUM, await ask(first, SUM))
+  const reader = await connect(second)
+  await reader.query('set enable_seqscan = off; set alopex.max_staleness = 0')
+  const nearest = async () => (await reader.query("select id from large order by at <-> '[1500,0]' limit 1")).rows
+  expect(await nearest()).toEqual([{ id: 1000 }])
+  await ask(first, `delete from large where id <= 10; ${load(1001)}`)
+  expect(await nearest()).toEqual([{ id: 1500 }])
 
-    await second.kill()
-    await ask(first, load(2001))
-    await ask(first, load(3001))
-    await second.start()
-    await untilAnswer(second, 'select count(*)::int from large', [[3990]])
-    await ask(first, 'delete from large where id = 11')
-    await untilAnswer(second, SUM, await ask(first, SUM))
-  },
-  LIMIT_MS,
-)
+  await second.kill()
+  await ask(first, load(2001))
+  await ask(first, load(3001))
+  await second.start()
+  await untilAnswer(second, 'select count(*)::int from large', [[3990]])
+  await ask(first, 'delete from large where id = 11')
+  await untilAnswer(second, SUM, await ask(first, SUM))
+})
 
-test(
-  'a copy that was broken off keeps the pieces that are right, and mends the others',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary', '--replication', 'async')
-    await ask(first, 'create table large (id int primary key, body text, at vector(2))')
-    await ask(first, load(1))
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    await second.kill()
-    const files = readdirSync(second.folder).filter((name) => name.endsWith('.sst'))
-    const [largest] = files.map((name) => join(second.folder, name)).sort((a, b) => statSync(b).size - statSync(a).size)
-    truncateSync(largest!, statSync(largest!).size >> 1)
-    writeFileSync(largest!, 'damaged', { flag: 'r+' })
-    writeFileSync(join(second.folder, 'unfinished-copy'), '')
-    await second.start()
-    expect(await ask(second, SUM)).toEqual(await ask(first, SUM))
-    // A former primary is started without anybody's address.
-    await second.kill()
-    writeFileSync(join(second.folder, 'unfinished-copy'), '')
-    expect(await ask(await start('second', '--mode', 'primary'), SUM)).toEqual(await ask(first, SUM))
-  },
-  LIMIT_MS,
-)
+test('a copy that was broken off keeps the pieces that are right, and mends the others', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary', '--replication', 'async')
+  await ask(first, 'create table large (id int primary key, body text, at vector(2))')
+  await ask(first, load(1))
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await second.kill()
+  const files = readdirSync(second.folder).filter((name) => name.endsWith('.sst'))
+  const [largest] = files.map((name) => join(second.folder, name)).sort((a, b) => statSync(b).size - statSync(a).size)
+  truncateSync(largest!, statSync(largest!).size >> 1)
+  writeFileSync(largest!, 'damaged', { flag: 'r+' })
+  writeFileSync(join(second.folder, 'unfinished-copy'), '')
+  await second.start()
+  expect(await ask(second, SUM)).toEqual(await ask(first, SUM))
+  // A former primary is started without anybody's address.
+  await second.kill()
+  writeFileSync(join(second.folder, 'unfinished-copy'), '')
+  expect(await ask(await start('second', '--mode', 'primary'), SUM)).toEqual(await ask(first, SUM))
+})
 
-test('two voters that are removed at once are both gone', { timeout: LIMIT_MS }, async () => {
+test('two voters that are removed at once are both gone', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   for (const name of ['b', 'c']) await start(name, '--mode', 'replica', ...following(a))
@@ -124,7 +122,10 @@ test('two voters that are removed at once are both gone', { timeout: LIMIT_MS },
   expect(await ask(a, 'create table t ()')).toEqual([])
 })
 
-test('of two nodes both have each commit, right after a switchover too', { timeout: LIMIT_MS }, async () => {
+test('of two nodes both have each commit, right after a switchover too', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   const nodes = [a, await start('b', '--mode', 'replica', ...following(a))]
@@ -144,7 +145,7 @@ test('of two nodes both have each commit, right after a switchover too', { timeo
 
 test.each(['semi-sync', 'async'])(
   'of two nodes no silent one takes over: %s',
-  { timeout: LIMIT_MS },
+  { tags: 'slow', timeout: LIMIT_MS },
   async (policy) => {
     const start = nodeStarter()
     const a = await start('a', '--mode', 'primary', '--replication', policy)

@@ -52,29 +52,33 @@ test('queries that might write and do not need no primary', { timeout: LIMIT_MS 
   for (const rest of HIDING) expect((await client.query(`select ${rest}`)).rowCount, rest).toBe(1)
 })
 
-test.each([[[]], [forcedThreads(2)]])('those that write do so once: %j', { timeout: LIMIT_MS }, async (args) => {
-  const { primary, replica, client } = await startPair(`${SCHEMA}; ${WRITING}`, ...args)
-  const direct = await connect(primary)
-  const queries = [...HIDING, 'draws() > 0'].flatMap((rest, at) => {
-    const unnamed = { text: `select $1::int as given, ${rest}`, values: [7] }
-    return [{ text: `select ${rest}` }, unnamed, { ...unnamed, name: `s${at}` }, { ...unnamed, name: `s${at}` }]
-  })
-  queries.push({ text: 'select $1::noted', values: [7] })
-  queries.push({ text: 'select n, case when n = 9 then n === 1 end from generate_series(1, 9) n' })
-  for (const query of queries) {
-    const run = async (by: typeof client) => {
-      await by.query('select m from moods')
-      const answer = await by.query(query).then(({ rows }) => rows, String)
-      const { rowCount } = await direct.query('delete from log')
-      // A literal is checked when a plan is made, and sessions share plans.
-      return [answer, query.text.includes("'{1}'") || rowCount]
+test.each([[[]], [forcedThreads(2)]])(
+  'those that write do so once: %j',
+  { tags: 'slow', timeout: LIMIT_MS },
+  async (args) => {
+    const { primary, replica, client } = await startPair(`${SCHEMA}; ${WRITING}`, ...args)
+    const direct = await connect(primary)
+    const queries = [...HIDING, 'draws() > 0'].flatMap((rest, at) => {
+      const unnamed = { text: `select $1::int as given, ${rest}`, values: [7] }
+      return [{ text: `select ${rest}` }, unnamed, { ...unnamed, name: `s${at}` }, { ...unnamed, name: `s${at}` }]
+    })
+    queries.push({ text: 'select $1::noted', values: [7] })
+    queries.push({ text: 'select n, case when n = 9 then n === 1 end from generate_series(1, 9) n' })
+    for (const query of queries) {
+      const run = async (by: typeof client) => {
+        await by.query('select m from moods')
+        const answer = await by.query(query).then(({ rows }) => rows, String)
+        const { rowCount } = await direct.query('delete from log')
+        // A literal is checked when a plan is made, and sessions share plans.
+        return [answer, query.text.includes("'{1}'") || rowCount]
+      }
+      expect.soft(await run(client), JSON.stringify(query)).toEqual(await run(direct))
     }
-    expect.soft(await run(client), JSON.stringify(query)).toEqual(await run(direct))
-  }
-  await client.query("set timezone = 'Asia/Tokyo'; select calls()")
-  expect((await client.query('show timezone')).rows).toEqual([{ TimeZone: 'Asia/Tokyo' }])
-  expect(replica.said).not.toContain('read-only')
-})
+    await client.query("set timezone = 'Asia/Tokyo'; select calls()")
+    expect((await client.query('show timezone')).rows).toEqual([{ TimeZone: 'Asia/Tokyo' }])
+    expect(replica.said).not.toContain('read-only')
+  },
+)
 
 test('nothing is repeated that may not write, or has had an effect', { timeout: LIMIT_MS }, async () => {
   const { primary, replica } = await startPair(`${SCHEMA}; ${WRITING}`)

@@ -15,23 +15,30 @@ const outcomeOf = (query: Promise<unknown>): Promise<string> =>
     ({ code }) => code,
   )
 
-test.each(['primary', 'cluster'])('pg_terminate_backend during a commit: %s', { timeout: LIMIT_MS }, async (mode) => {
-  const { primary, replica } = await startPair(mode)
-  const admin = await connect(replica)
-  for (let n = 0; n < 20; n++) {
-    const client = await connect(replica)
-    await client.query('begin')
-    const { pid } = (await client.query(`insert into t values (${n}) returning pg_backend_pid() as pid`)).rows[0]
-    const committing = outcomeOf(client.query('commit'))
-    await admin.query(`select pg_terminate_backend(${pid})`)
-    const outcome = await committing
-    await untilAnswer(primary, `select from pg_stat_activity where pid = ${pid}`, [])
-    if (outcome !== '08007')
-      expect(await ask(primary, `select from t where n = ${n}`), outcome).toHaveLength(Number(outcome === 'done'))
-  }
-})
+test.each(['primary', 'cluster'])(
+  'pg_terminate_backend during a commit: %s',
+  { tags: 'slow', timeout: LIMIT_MS },
+  async (mode) => {
+    const { primary, replica } = await startPair(mode)
+    const admin = await connect(replica)
+    for (let n = 0; n < 20; n++) {
+      const client = await connect(replica)
+      await client.query('begin')
+      const { pid } = (await client.query(`insert into t values (${n}) returning pg_backend_pid() as pid`)).rows[0]
+      const committing = outcomeOf(client.query('commit'))
+      await admin.query(`select pg_terminate_backend(${pid})`)
+      const outcome = await committing
+      await untilAnswer(primary, `select from pg_stat_activity where pid = ${pid}`, [])
+      if (outcome !== '08007')
+        expect(await ask(primary, `select from t where n = ${n}`), outcome).toHaveLength(Number(outcome === 'done'))
+    }
+  },
+)
 
-test('a replica that is stopped waits for what it has passed on, for a time', { timeout: LIMIT_MS }, async () => {
+test('a replica that is stopped waits for what it has passed on, for a time', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { start, primary, replica } = await startPair('primary')
   await start('c', '--mode', 'replica', ...following(primary))
   await untilAnswer(primary, 'select count(*)::int from alopex_nodes where votes', [[3]])
@@ -52,7 +59,7 @@ test('a replica that is stopped waits for what it has passed on, for a time', { 
   expect(await ask(primary, 'table t')).toEqual([[1]])
 })
 
-test('a write that has not been sent yet waits for the next primary', { timeout: LIMIT_MS }, async () => {
+test('a write that has not been sent yet waits for the next primary', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { primary, replica } = await startPair('primary')
   const sessions = []
   for (const before of ['begin', "set timezone = 'Asia/Tokyo'"]) {
@@ -74,7 +81,7 @@ test.each([
   ['primary', 'stop'],
   ['cluster', 'stop'],
   ['primary', 'kill'],
-])('only what may commit is in doubt: %s, %s', { timeout: LIMIT_MS }, async (mode, how) => {
+])('only what may commit is in doubt: %s, %s', { tags: 'slow', timeout: LIMIT_MS }, async (mode, how) => {
   const { primary, replica } = await startPair(mode)
   await (await connect(primary)).query('select pg_advisory_lock(1)')
   const run = async (before: string, text: string, values: number[] = []) => {

@@ -5,7 +5,10 @@ import { Archive } from '../../cluster-cli/backup/archive.ts'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 import { cli } from '../support/doors.ts'
 
-test('its backup says what it is, and a member tells it of its removal', { timeout: LIMIT_MS }, async () => {
+test('its backup says what it is, and a member tells it of its removal', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const primary = await start('primary', '--mode', 'primary')
   const replica = await start(
@@ -41,6 +44,7 @@ test('its backup says what it is, and a member tells it of its removal', { timeo
 })
 
 test("the backup of an async primary that was replaced does not remove its successor's", {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async () => {
   const start = nodeStarter()
@@ -70,7 +74,7 @@ async function three() {
   return { a, b, c }
 }
 
-test('the last primary still shows what it had', { timeout: LIMIT_MS }, async () => {
+test('the last primary still shows what it had', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b, c } = await three()
   await a.kill()
   await ask(await primaryOf([b, c]), "select alopex_node_remove('a')")
@@ -81,7 +85,7 @@ test('the last primary still shows what it had', { timeout: LIMIT_MS }, async ()
   await expect(ask(a, 'select alopex_promote(true)')).rejects.toThrow('was removed')
 })
 
-test('a removal in an earlier history does not count', { timeout: LIMIT_MS }, async () => {
+test('a removal in an earlier history does not count', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b, c } = await three()
   await c.kill()
   await ask(a, "select alopex_node_remove('c')")

@@ -83,7 +83,10 @@ test('every lost change is listed, and none is replayed over a newer one', { tim
   ])
 })
 
-test('prepared transactions are named, and sync notes each replayed row once', { timeout: LIMIT_MS }, async () => {
+test('prepared transactions are named, and sync notes each replayed row once', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--replication', 'async', '-c', 'max_prepared_transactions=5')
   await ask(
@@ -136,7 +139,10 @@ test('what several nodes have lost is told once, in its order', () => {
   expect(told.map(({ node, sql }) => node + sql)).toEqual(['c1', 'a2', 'b3', 'b3', 'b4'])
 })
 
-test('a program that stands in for the old primary says that something is lost', { timeout: LIMIT_MS }, async () => {
+test('a program that stands in for the old primary says that something is lost', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--replication', 'async')
   const second = await start('second', '--mode', 'replica', ...following(first))

@@ -3,7 +3,7 @@ import pg from 'pg'
 import { expect, onTestFinished, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 
-test('a replica ends its sessions when it learns the new address', { timeout: LIMIT_MS }, async () => {
+test('a replica ends its sessions when it learns the new address', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('a', '--mode', 'primary')
   await ask(primary, 'create database shop')

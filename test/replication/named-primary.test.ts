@@ -5,7 +5,10 @@ import { startAlopex } from '../support/server.ts'
 
 const IGNORED = '--primary is ignored'
 
-test('a replica warns of a primary that is not its own, and of no other', { timeout: LIMIT_MS }, async () => {
+test('a replica warns of a primary that is not its own, and of no other', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first')
   await ask(first, 'create table old as select 1')

@@ -9,7 +9,7 @@ import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/c
 
 const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backup/1', 'incoming/a.csv', 'lost+found/#12']
 
-test('certificates, settings and backups stay where they are', { timeout: LIMIT_MS }, async () => {
+test('certificates, settings and backups stay where they are', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const startNode = nodeStarter()
   const primary = await startNode('first', '--mode', 'primary')
   await ask(primary, 'create table kept as select 7 as n')

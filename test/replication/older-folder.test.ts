@@ -29,7 +29,10 @@ test('a node on an older copy of its folder stops', { timeout: LIMIT_MS }, async
   expect(third.said).not.toContain('InvariantError')
 })
 
-test('a folder of a history that was abandoned is not mixed with the new one', { timeout: LIMIT_MS }, async () => {
+test('a folder of a history that was abandoned is not mixed with the new one', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const startNode = nodeStarter()
   const primary = await startNode('primary', '--mode', 'primary')
   const replica = await startNode('replica', '--mode', 'read-replica', ...following(primary))

@@ -5,7 +5,10 @@ import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../
 const MEANING = `select extract(month from '01/02/2020'::date)::int as month, current_setting('timezone') as zone, current_schema::text as schema,
   current_setting('transaction_isolation') as level`
 
-test("a replica's session has one time zone, date style and search path", { timeout: LIMIT_MS }, async () => {
+test("a replica's session has one time zone, date style and search path", {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const primary = await start('a', '--mode', 'primary')
   const replica = await start(
@@ -42,7 +45,7 @@ test("a replica's session has one time zone, date style and search path", { time
   expect(await ask(replica, 'show timezone')).toEqual([['Asia/Tokyo']])
 })
 
-test("a node joins whatever the database's statement_timeout is", { timeout: LIMIT_MS }, async () => {
+test("a node joins whatever the database's statement_timeout is", { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const primary = await start('a', '--mode', 'primary')
   await ask(primary, 'create table t as select 1; alter database postgres set statement_timeout = 1')

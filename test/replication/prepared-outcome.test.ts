@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer, waitForReplicas } from '../support/cluster.ts'
 
-test('COMMIT PREPARED through a replica, by another session', { timeout: LIMIT_MS }, async () => {
+test('COMMIT PREPARED through a replica, by another session', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary', '--replication', 'sync', '-c', 'max_prepared_transactions=1')
   const b = await start('b', '--mode', 'replica', ...following(a))

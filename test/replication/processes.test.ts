@@ -96,213 +96,203 @@ const cli = (server: TestServer, ...args: string[]): string =>
     { encoding: 'utf8', stdio: 'pipe' },
   )
 
-test(
-  'of two nodes one takes over when it is told to, and the other one follows when it is back',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    await ask(first, 'create table kept (n int)')
-    await untilAnswer(first, POLICY, [['semi-sync']])
-    await ask(second, 'insert into kept values (1)')
+test('of two nodes one takes over when it is told to, and the other one follows when it is back', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await ask(first, 'create table kept (n int)')
+  await untilAnswer(first, POLICY, [['semi-sync']])
+  await ask(second, 'insert into kept values (1)')
 
-    // There and back, with both alive. A replica that does not answer in time has not caught up: then it is asked again.
-    const handsOver = (to: TestServer, command: () => void) =>
-      until(async () => {
-        if ((await primaryOf([first, second])) !== to) command()
-        return (await primaryOf([first, second])) === to
+  // There and back, with both alive. A replica that does not answer in time has not caught up: then it is asked again.
+  const handsOver = (to: TestServer, command: () => void) =>
+    until(async () => {
+      if ((await primaryOf([first, second])) !== to) command()
+      return (await primaryOf([first, second])) === to
+    })
+  await handsOver(second, () => cli(first, 'switchover'))
+  await handsOver(first, () => cli(second, 'promote', 'first'))
+  await ask(first, 'insert into kept values (2)')
+
+  await first.kill()
+  await expect
+    .poll(() => {
+      try {
+        return cli(second, 'promote')
+      } catch (error) {
+        return String(error)
+      }
+    })
+    .toMatch(/cannot be reached/)
+  expect(cli(second, 'promote', '--force')).toMatch(/^(?:Nothing is lost|What the old|Commits of)/)
+  await primaryOf([second])
+  await ask(second, 'insert into kept values (3)')
+  expect(await ask(second, 'select n from kept order by n')).toEqual([[1], [2], [3]])
+
+  // It had been a primary that needs nobody's vote.
+  await first.start()
+  await untilAnswer(first, 'select n from kept order by n', [[1], [2], [3]])
+  expect(await ask(first, 'select pg_is_in_recovery()')).toEqual([[true]])
+  // What only it had is not thrown away. It is looked through first.
+  const report = (): string | undefined => readdirSync(first.folder).find((name) => name.endsWith('.lost'))
+  await until(async () => report() !== undefined)
+  const before = await startAlopex({ folder: join(first.folder, report()!.replace(/\.lost$/, '')) })
+  onTestFinished(() => before.dispose())
+  expect(await ask(before, 'select n from kept order by n')).toEqual([[1], [2]])
+  await ask(first, 'insert into kept values (4)')
+  expect(await ask(second, 'select count(*)::int from kept')).toEqual([[4]])
+})
+
+test('a primary that comes back alone takes no writes while another one may have answered', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await ask(first, 'create table kept (n int); insert into kept values (1)')
+  await untilAnswer(first, POLICY, [['semi-sync']])
+  await first.kill()
+  await until(async () => cli(second, 'promote', '--force').includes('No other node could be asked'))
+  await primaryOf([second])
+  await ask(second, 'insert into kept values (2)')
+  await second.kill()
+
+  await first.start()
+  expect(await ask(first, 'select n from kept')).toEqual([[1]])
+  await expect(ask(first, 'insert into kept values (3)')).rejects.toMatchObject({ code: '57P03' })
+  await second.start()
+  await untilAnswer(first, 'select n from kept order by n', [[1], [2]])
+  await ask(first, 'insert into kept values (3)')
+  expect(await ask(second, 'select count(*)::int from kept')).toEqual([[3]])
+})
+
+test('nor when its replica had been out of step, which says since when', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  await waitForReplicas(first, '2s')
+  await ask(first, 'create table kept (n int)')
+  await untilAnswer(first, POLICY, [['semi-sync']])
+  await untilAnswer(second, 'select count(*)::int from kept', [[0]])
+  // The time comes with a heartbeat, as a replica's own lag does.
+  await untilAnswer(second, "select lag_bytes is not null from alopex_nodes where name = 'second'", [[true]])
+  process.kill(second.pid, 'SIGSTOP')
+  await untilAnswer(first, POLICY, [['async']])
+  await ask(first, 'insert into kept values (1)')
+  await first.kill()
+  const killedAt = Date.now()
+  process.kill(second.pid, 'SIGCONT')
+  // It reads old messages only now.
+  let told = ''
+  await until(async () => (told = cli(second, 'promote', '--force')).includes('No other node could be asked'))
+  expect(new Date(/\d{4}-\S+Z/.exec(told)![0]).getTime()).toBeLessThanOrEqual(killedAt)
+  await primaryOf([second])
+  await second.kill()
+  await first.start()
+  await expect(ask(first, 'insert into kept values (3)')).rejects.toMatchObject({ code: '57P03' })
+})
+
+test('a rule of trust lets nobody in as a node, and a removed node leaves its number to nobody', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-rules-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'hba.conf'), 'host all all all trust\n')
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary', '--hba', join(folder, 'hba.conf'))
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const login = { host: first.host, port: first.port, database: 'postgres', user: 'alopex/node', password: 'a guess' }
+  await expect(new pg.Client(login).connect()).rejects.toMatchObject({ code: '28P01' })
+  await ask(second, 'create table passed_on (n int)')
+
+  const pidsOf = (name: string) => ask(first, `select first_pid from alopex_nodes where name = '${name}'`)
+  const removed = await pidsOf('second')
+  await second.kill()
+  await ask(first, "select alopex_node_remove('second')")
+  await start('third', '--mode', 'replica', ...following(first))
+  expect(await pidsOf('third')).not.toEqual(removed)
+})
+
+test('a transaction that is begun during a failover is answered, also on the next primary', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const [first, ...replicas] = (await three()) as [TestServer, TestServer, TestServer]
+  for (const replica of replicas)
+    await untilAnswer(replica, "select count(*)::int from alopex_nodes where state = 'streaming' and lag_bytes = 0", [
+      [2],
+    ])
+  const clients = await Promise.all(replicas.map(connect))
+  await first.kill()
+  const outcomes = await Promise.all(
+    clients
+      .map(async (client) => {
+        await client.query('begin')
+        return await client.query('select 1')
       })
-    await handsOver(second, () => cli(first, 'switchover'))
-    await handsOver(first, () => cli(second, 'promote', 'first'))
-    await ask(first, 'insert into kept values (2)')
-
-    await first.kill()
-    await expect
-      .poll(() => {
-        try {
-          return cli(second, 'promote')
-        } catch (error) {
-          return String(error)
-        }
-      })
-      .toMatch(/cannot be reached/)
-    expect(cli(second, 'promote', '--force')).toMatch(/^(?:Nothing is lost|What the old|Commits of)/)
-    await primaryOf([second])
-    await ask(second, 'insert into kept values (3)')
-    expect(await ask(second, 'select n from kept order by n')).toEqual([[1], [2], [3]])
-
-    // It had been a primary that needs nobody's vote.
-    await first.start()
-    await untilAnswer(first, 'select n from kept order by n', [[1], [2], [3]])
-    expect(await ask(first, 'select pg_is_in_recovery()')).toEqual([[true]])
-    // What only it had is not thrown away. It is looked through first.
-    const report = (): string | undefined => readdirSync(first.folder).find((name) => name.endsWith('.lost'))
-    await until(async () => report() !== undefined)
-    const before = await startAlopex({ folder: join(first.folder, report()!.replace(/\.lost$/, '')) })
-    onTestFinished(() => before.dispose())
-    expect(await ask(before, 'select n from kept order by n')).toEqual([[1], [2]])
-    await ask(first, 'insert into kept values (4)')
-    expect(await ask(second, 'select count(*)::int from kept')).toEqual([[4]])
-  },
-  LIMIT_MS,
-)
-
-test(
-  'a primary that comes back alone takes no writes while another one may have answered',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    await ask(first, 'create table kept (n int); insert into kept values (1)')
-    await untilAnswer(first, POLICY, [['semi-sync']])
-    await first.kill()
-    await until(async () => cli(second, 'promote', '--force').includes('No other node could be asked'))
-    await primaryOf([second])
-    await ask(second, 'insert into kept values (2)')
-    await second.kill()
-
-    await first.start()
-    expect(await ask(first, 'select n from kept')).toEqual([[1]])
-    await expect(ask(first, 'insert into kept values (3)')).rejects.toMatchObject({ code: '57P03' })
-    await second.start()
-    await untilAnswer(first, 'select n from kept order by n', [[1], [2]])
-    await ask(first, 'insert into kept values (3)')
-    expect(await ask(second, 'select count(*)::int from kept')).toEqual([[3]])
-  },
-  LIMIT_MS,
-)
-
-test(
-  'nor when its replica had been out of step, which says since when',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    await waitForReplicas(first, '2s')
-    await ask(first, 'create table kept (n int)')
-    await untilAnswer(first, POLICY, [['semi-sync']])
-    await untilAnswer(second, 'select count(*)::int from kept', [[0]])
-    // The time comes with a heartbeat, as a replica's own lag does.
-    await untilAnswer(second, "select lag_bytes is not null from alopex_nodes where name = 'second'", [[true]])
-    process.kill(second.pid, 'SIGSTOP')
-    await untilAnswer(first, POLICY, [['async']])
-    await ask(first, 'insert into kept values (1)')
-    await first.kill()
-    const killedAt = Date.now()
-    process.kill(second.pid, 'SIGCONT')
-    // It reads old messages only now.
-    let told = ''
-    await until(async () => (told = cli(second, 'promote', '--force')).includes('No other node could be asked'))
-    expect(new Date(/\d{4}-\S+Z/.exec(told)![0]).getTime()).toBeLessThanOrEqual(killedAt)
-    await primaryOf([second])
-    await second.kill()
-    await first.start()
-    await expect(ask(first, 'insert into kept values (3)')).rejects.toMatchObject({ code: '57P03' })
-  },
-  LIMIT_MS,
-)
-
-test(
-  'a rule of trust lets nobody in as a node, and a removed node leaves its number to nobody',
-  async () => {
-    const folder = mkdtempSync(join(tmpdir(), 'alopex-rules-'))
-    onTestFinished(() => rmSync(folder, { recursive: true }))
-    writeFileSync(join(folder, 'hba.conf'), 'host all all all trust\n')
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary', '--hba', join(folder, 'hba.conf'))
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    const login = { host: first.host, port: first.port, database: 'postgres', user: 'alopex/node', password: 'a guess' }
-    await expect(new pg.Client(login).connect()).rejects.toMatchObject({ code: '28P01' })
-    await ask(second, 'create table passed_on (n int)')
-
-    const pidsOf = (name: string) => ask(first, `select first_pid from alopex_nodes where name = '${name}'`)
-    const removed = await pidsOf('second')
-    await second.kill()
-    await ask(first, "select alopex_node_remove('second')")
-    await start('third', '--mode', 'replica', ...following(first))
-    expect(await pidsOf('third')).not.toEqual(removed)
-  },
-  LIMIT_MS,
-)
-
-test(
-  'a transaction that is begun during a failover is answered, also on the next primary',
-  async () => {
-    const [first, ...replicas] = (await three()) as [TestServer, TestServer, TestServer]
-    for (const replica of replicas)
-      await untilAnswer(replica, "select count(*)::int from alopex_nodes where state = 'streaming' and lag_bytes = 0", [
-        [2],
-      ])
-    const clients = await Promise.all(replicas.map(connect))
-    await first.kill()
-    const outcomes = await Promise.all(
-      clients
-        .map(async (client) => {
-          await client.query('begin')
-          return await client.query('select 1')
-        })
-        .map((asked) =>
-          asked.then(
-            () => 'answered',
-            (error) => error.code ?? 'closed',
-          ),
+      .map((asked) =>
+        asked.then(
+          () => 'answered',
+          (error) => error.code ?? 'closed',
         ),
+      ),
+  )
+  for (const outcome of outcomes) expect(['answered', '57P01', '57P03', 'closed']).toContain(outcome)
+})
+
+test('who is not told whether a commit was carried out can ask later', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const servers = await three()
+  await ask(servers[0]!, 'create table unsure (n int)')
+  // The commit has to be under way when the others stop, however slow the machine is.
+  let n = 0
+  let error: { readonly code?: string; readonly detail?: string } = {}
+  while (error.code !== '08007') {
+    n++
+    const first = await primaryOf(servers)
+    const insert = `insert into unsure select ${n} from pg_sleep(${n})`
+    const writing = (await connect(first)).query(insert).then(
+      () => ({}),
+      (thrown: typeof error) => thrown,
     )
-    for (const outcome of outcomes) expect(['answered', '57P01', '57P03', 'closed']).toContain(outcome)
-  },
-  LIMIT_MS,
-)
+    await untilAnswer(first, `select count(*)::int from pg_stat_activity where query = '${insert}'`, [[1]])
+    const others = servers.filter((server) => server !== first)
+    for (const { pid } of others) process.kill(pid, 'SIGSTOP')
+    error = await writing
+    for (const { pid } of others) process.kill(pid, 'SIGCONT')
+  }
+  const [call] = /alopex_txn_outcome\(.*\)/.exec(error.detail!)!
+  const next = await primaryOf(servers)
+  const [[rows]] = (await ask(next, `select count(*)::int from unsure where n = ${n}`)) as [[number]]
+  for (const server of servers) await untilAnswer(server, `select ${call}`, [[rows === 1 ? 'committed' : 'aborted']])
+  await expect(ask(next, "select alopex_txn_outcome('1')")).rejects.toMatchObject({ code: '22023' })
+})
 
-test(
-  'who is not told whether a commit was carried out can ask later',
-  async () => {
-    const servers = await three()
-    await ask(servers[0]!, 'create table unsure (n int)')
-    // The commit has to be under way when the others stop, however slow the machine is.
-    let n = 0
-    let error: { readonly code?: string; readonly detail?: string } = {}
-    while (error.code !== '08007') {
-      n++
-      const first = await primaryOf(servers)
-      const insert = `insert into unsure select ${n} from pg_sleep(${n})`
-      const writing = (await connect(first)).query(insert).then(
-        () => ({}),
-        (thrown: typeof error) => thrown,
-      )
-      await untilAnswer(first, `select count(*)::int from pg_stat_activity where query = '${insert}'`, [[1]])
-      const others = servers.filter((server) => server !== first)
-      for (const { pid } of others) process.kill(pid, 'SIGSTOP')
-      error = await writing
-      for (const { pid } of others) process.kill(pid, 'SIGCONT')
-    }
-    const [call] = /alopex_txn_outcome\(.*\)/.exec(error.detail!)!
-    const next = await primaryOf(servers)
-    const [[rows]] = (await ask(next, `select count(*)::int from unsure where n = ${n}`)) as [[number]]
-    for (const server of servers) await untilAnswer(server, `select ${call}`, [[rows === 1 ? 'committed' : 'aborted']])
-    await expect(ask(next, "select alopex_txn_outcome('1')")).rejects.toMatchObject({ code: '22023' })
-  },
-  LIMIT_MS,
-)
-
-test(
-  'so can a client of a replica',
-  async () => {
-    const [first, second, third] = (await three()) as [TestServer, TestServer, TestServer]
-    await waitForReplicas(first, '1h')
-    await ask(first, "alter system set alopex.replication = 'sync'")
-    await untilAnswer(first, POLICY, [['sync']])
-    await ask(first, 'create table unsure (n int)')
-    process.kill(third.pid, 'SIGSTOP')
-    const writing = (await connect(second)).query('insert into unsure values (1)').catch((error) => error)
-    await untilAnswer(second, 'table unsure', [[1]])
-    await first.kill()
-    process.kill(third.pid, 'SIGCONT')
-    const { code, detail } = await writing
-    expect(code).toBe('08007')
-    await untilAnswer(second, `select ${/alopex_txn_outcome\(.*\)/.exec(detail)![0]}`, [['committed']])
-  },
-  LIMIT_MS,
-)
+test('so can a client of a replica', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const [first, second, third] = (await three()) as [TestServer, TestServer, TestServer]
+  await waitForReplicas(first, '1h')
+  await ask(first, "alter system set alopex.replication = 'sync'")
+  await untilAnswer(first, POLICY, [['sync']])
+  await ask(first, 'create table unsure (n int)')
+  process.kill(third.pid, 'SIGSTOP')
+  const writing = (await connect(second)).query('insert into unsure values (1)').catch((error) => error)
+  await untilAnswer(second, 'table unsure', [[1]])
+  await first.kill()
+  process.kill(third.pid, 'SIGCONT')
+  const { code, detail } = await writing
+  expect(code).toBe('08007')
+  await untilAnswer(second, `select ${/alopex_txn_outcome\(.*\)/.exec(detail)![0]}`, [['committed']])
+})
 
 test(
   'two nodes and a witness: the one that is left goes on',

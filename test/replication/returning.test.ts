@@ -19,7 +19,7 @@ async function two(...ofFirst: string[]) {
   return { start, first, second: await start('second', '--mode', 'replica', ...following(first)) }
 }
 
-test('a replica follows a primary that joined while it was away', { timeout: LIMIT_MS }, async () => {
+test('a replica follows a primary that joined while it was away', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { start, first, second } = await two()
   await second.kill()
   const third = await start('third', '--mode', 'replica', ...following(first))
@@ -32,7 +32,10 @@ test('a replica follows a primary that joined while it was away', { timeout: LIM
   await untilAnswer(second, 'table t', [[1]])
 })
 
-test('a replica follows on when it begins to listen for other machines', { timeout: LIMIT_MS }, async () => {
+test('a replica follows on when it begins to listen for other machines', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { start, first, second } = await two()
   await second.kill()
   const again = await start('second', '--advertise', '127.0.0.1')
@@ -46,7 +49,10 @@ test('a replica follows on when it begins to listen for other machines', { timeo
   await expect.poll(() => renamed.said).toContain('look for this one at 127.0.0.1, not at localhost')
 })
 
-test("a copy of a running member's folder ends, and the member goes on", { timeout: LIMIT_MS }, async () => {
+test("a copy of a running member's folder ends, and the member goes on", {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { start, first, second } = await two()
   await second.stop()
   cpSync(second.folder, join(second.folder, '../copy'), { recursive: true })
@@ -65,7 +71,10 @@ test("a copy of a running member's folder ends, and the member goes on", { timeo
   ])
 })
 
-test('a node that needs a copy waits for the primary, and keeps its store', { timeout: LIMIT_MS }, async () => {
+test('a node that needs a copy waits for the primary, and keeps its store', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { start, first, second } = await two()
   await first.kill()
   await until(() => ask(second, 'select alopex_promote(true)').then(() => true))
@@ -81,7 +90,10 @@ test('a node that needs a copy waits for the primary, and keeps its store', { ti
   await untilAnswer(first, 'table t', [[1]])
 })
 
-test('a primary starts without a replica that has given its first copy up', { timeout: LIMIT_MS }, async () => {
+test('a primary starts without a replica that has given its first copy up', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'primary', '-c', 'alopex.sync_timeout=1s')
   const newcomer = { name: 'gone', address: `127.0.0.1:${await freePort()}`, port: await freePort(), version: VERSION }
@@ -99,7 +111,7 @@ test('a primary starts without a replica that has given its first copy up', { ti
   await until(async () => first.said.includes('takes no writes before "second" can be asked'))
 })
 
-test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }, async () => {
+test('a copy that the log has left behind is taken again', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { first, second } = await two('-c', 'alopex.cluster_timeout=10min')
   await first.kill()
   await until(() => ask(second, 'select alopex_promote(true)').then(() => true))
@@ -120,7 +132,10 @@ test('a copy that the log has left behind is taken again', { timeout: LIMIT_MS }
   await untilAnswer(first, 'select count(*)::int from ballast', [[810]])
 })
 
-test('a session that wrote a while ago reads on when there is no primary', { timeout: LIMIT_MS }, async () => {
+test('a session that wrote a while ago reads on when there is no primary', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { first, second } = await two()
   const session = await connect(second)
   await session.query('insert into t values (1)')

@@ -89,66 +89,67 @@ test(
   LIMIT_MS,
 )
 
-test(
-  'a statement that runs for a dead node is ended; what is to be read from the primary is never older',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary')
-    await waitForReplicas(first, '1h')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    const reading = await start('reading', '--mode', 'read-replica', ...following(first))
-    const sleeping = 'select pg_advisory_lock(1), pg_sleep(3600)'
-    const lost = expect((await connect(second)).query(sleeping)).rejects.toThrow()
-    await untilAnswer(first, "select count(*)::int from pg_locks where locktype = 'advisory'", [[1]])
-    await second.kill()
-    await lost
-    expect(await ask(first, 'select pg_advisory_lock(1)')).toEqual([['']])
+test('a statement that runs for a dead node is ended; what is to be read from the primary is never older', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await waitForReplicas(first, '1h')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const reading = await start('reading', '--mode', 'read-replica', ...following(first))
+  const sleeping = 'select pg_advisory_lock(1), pg_sleep(3600)'
+  const lost = expect((await connect(second)).query(sleeping)).rejects.toThrow()
+  await untilAnswer(first, "select count(*)::int from pg_locks where locktype = 'advisory'", [[1]])
+  await second.kill()
+  await lost
+  expect(await ask(first, 'select pg_advisory_lock(1)')).toEqual([['']])
 
-    const reader = await connect(reading)
-    await reader.query("set alopex.read_from = 'primary'")
-    expect((await reader.query('select 1 as one')).rows).toEqual([{ one: 1 }])
-    await ask(reading, "alter system set alopex.cluster_timeout = '1s'")
-    await ask(reading, 'select pg_reload_conf()')
-    await first.kill()
-    await expect(reader.query('select 1')).rejects.toMatchObject({ code: '57P03' })
-  },
-  LIMIT_MS,
-)
+  const reader = await connect(reading)
+  await reader.query("set alopex.read_from = 'primary'")
+  expect((await reader.query('select 1 as one')).rows).toEqual([{ one: 1 }])
+  await ask(reading, "alter system set alopex.cluster_timeout = '1s'")
+  await ask(reading, 'select pg_reload_conf()')
+  await first.kill()
+  await expect(reader.query('select 1')).rejects.toMatchObject({ code: '57P03' })
+})
 
-test(
-  'a long read on a replica keeps its snapshot and holds nobody up, as long as the setting allows',
-  async () => {
-    const start = nodeStarter()
-    const first = await start('first', '--mode', 'primary')
-    await waitForReplicas(first, '1h')
-    await ask(first, 'create table kept as select generate_series(1, 1000) as n; create table dropped as table kept')
-    const second = await start('second', '--mode', 'replica', ...following(first))
-    const reader = await connect(second)
-    const count = async () => (await reader.query('select count(*)::int from kept')).rows
-    await reader.query('begin isolation level repeatable read, read only')
-    await reader.query('declare rows cursor for table dropped')
-    expect(await count()).toEqual([{ count: 1000 }])
-    for (const sql of [
-      'delete from kept',
-      'drop table dropped',
-      'select pg_sleep(1)',
-      'vacuum',
-      'insert into kept values (0)',
-    ])
-      await ask(first, sql)
-    await untilAnswer(second, 'table kept', [[0]])
-    expect(await count()).toEqual([{ count: 1000 }])
-    expect((await reader.query('fetch all rows')).rowCount).toBe(1000)
+test('a long read on a replica keeps its snapshot and holds nobody up, as long as the setting allows', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  await waitForReplicas(first, '1h')
+  await ask(first, 'create table kept as select generate_series(1, 1000) as n; create table dropped as table kept')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const reader = await connect(second)
+  const count = async () => (await reader.query('select count(*)::int from kept')).rows
+  await reader.query('begin isolation level repeatable read, read only')
+  await reader.query('declare rows cursor for table dropped')
+  expect(await count()).toEqual([{ count: 1000 }])
+  for (const sql of [
+    'delete from kept',
+    'drop table dropped',
+    'select pg_sleep(1)',
+    'vacuum',
+    'insert into kept values (0)',
+  ])
+    await ask(first, sql)
+  await untilAnswer(second, 'table kept', [[0]])
+  expect(await count()).toEqual([{ count: 1000 }])
+  expect((await reader.query('fetch all rows')).rowCount).toBe(1000)
 
-    const ended = once(reader, 'error')
-    await ask(first, "alter system set alopex.max_replica_read = '1s'")
-    await ask(first, 'select pg_reload_conf()')
-    expect(await ended).toMatchObject([{ code: '40001' }])
-  },
-  LIMIT_MS,
-)
+  const ended = once(reader, 'error')
+  await ask(first, "alter system set alopex.max_replica_read = '1s'")
+  await ask(first, 'select pg_reload_conf()')
+  expect(await ended).toMatchObject([{ code: '40001' }])
+})
 
-test('a snapshot that a READ COMMITTED block has left behind counts as read', { timeout: LIMIT_MS }, async () => {
+test('a snapshot that a READ COMMITTED block has left behind counts as read', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'primary', '-c', 'alopex.max_replica_read=1s')
   await waitForReplicas(first, '1h')
@@ -167,7 +168,10 @@ test('a snapshot that a READ COMMITTED block has left behind counts as read', { 
   await expect.poll(goOn).toBe(2)
 })
 
-test('a query that begins while its replica catches up misses no rows', { timeout: LIMIT_MS }, async () => {
+test('a query that begins while its replica catches up misses no rows', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'primary')
   await waitForReplicas(first, '1s')

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest'
 import { ask, following, LIMIT_MS, nodeStarter, primaryOf, untilAnswer } from '../support/cluster.ts'
 
-test.each(['primary', 'cluster'])('in the mode %s', { timeout: LIMIT_MS }, async (mode) => {
+test.each(['primary', 'cluster'])('in the mode %s', { tags: 'slow', timeout: LIMIT_MS }, async (mode) => {
   const start = nodeStarter()
   const a = await start('a', '--mode', mode)
   const b = await start('b', '--mode', 'replica', ...following(a))

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 import { switchOver } from '../../cluster-cli/replication/replication.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 
-test('another node takes the place of a frozen successor', { timeout: LIMIT_MS }, async () => {
+test('another node takes the place of a frozen successor', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary')
   const b = await start('b', '--mode', 'replica', ...following(a))
@@ -69,7 +69,10 @@ test.each([
   expect((await ask(a, 'select n from t order by n')).flat()).toEqual(written.sort((x, y) => x - y))
 })
 
-test('under sync, just after a replica has died, no commit is left in doubt', { timeout: LIMIT_MS }, async () => {
+test('under sync, just after a replica has died, no commit is left in doubt', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const start = nodeStarter()
   const a = await start('a', '--mode', 'primary', '--replication', 'sync')
   const b = await start('b', '--mode', 'replica', ...following(a))

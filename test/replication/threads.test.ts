@@ -4,6 +4,7 @@ import { ask, connect, following, LIMIT_MS, nodeStarter, untilAnswer } from '../
 
 test.each(['frozen', 'handing over'])(
   'a primary that is %s gives no old row from another thread',
+  { tags: 'slow', timeout: LIMIT_MS },
   async (how) => {
     const start = nodeStarter()
     const first = await start('first', '--mode', 'primary', '--threads', '2')
@@ -41,5 +42,4 @@ test.each(['frozen', 'handing over'])(
     process.kill(first.pid, 'SIGCONT')
     expect([99, 'ended']).toContain(await answer)
   },
-  LIMIT_MS,
 )

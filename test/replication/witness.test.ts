@@ -23,19 +23,19 @@ async function replicaThatMissed(megabytes: number) {
   return second
 }
 
-test('it gives more than other nodes keep', { timeout: LIMIT_MS }, async () => {
+test('it gives more than other nodes keep', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const second = await primaryOf([await replicaThatMissed(90)])
   expect(await ask(second, 'select count(*)::int from t')).toEqual([[900]])
 })
 
-test('beyond what it keeps, a person can decide', { timeout: LIMIT_MS }, async () => {
+test('beyond what it keeps, a person can decide', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const second = await replicaThatMissed(560)
   await expect.poll(() => second.said, { timeout: LIMIT_MS }).toContain('has missed more than the witness keeps')
   await cli(second, 'replication', 'promote', '--force')
   expect(await ask(second, "insert into t values ('new') returning note")).toEqual([['new']])
 })
 
-test('it does not follow a removed replica that is promoted', { timeout: LIMIT_MS }, async () => {
+test('it does not follow a removed replica that is promoted', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const start = nodeStarter()
   const first = await start('first', '--mode', 'primary')
   const second = await start('second', '--mode', 'replica', ...following(first))
@@ -57,6 +57,7 @@ test('it does not follow a removed replica that is promoted', { timeout: LIMIT_M
 })
 
 test('it gets its room back once the replica has what filled it, even after it has had to leave', {
+  tags: 'slow',
   timeout: LIMIT_MS,
 }, async ({ skip }) => {
   const disk = mkdtempSync(join(tmpdir(), 'alopex-witness-'))

@@ -44,7 +44,7 @@ const PROGRAM = `
   for (let tries = 0; tries < 100 && grownMb() > 90; tries++) await setTimeout(100, gc())
   console.log(JSON.stringify({ isUsed, kept, code, isGivenBack: grownMb() <= 90, mostMb: process.resourceUsage().maxRSS >> 10 }))`
 
-test.runIf(hasThem)('objects of two threads stay whole, and what is freed goes back', () => {
+test.runIf(hasThem)('objects of two threads stay whole, and what is freed goes back', { tags: 'slow' }, () => {
   const printed = execFileSync(process.execPath, ['--expose-gc', '--input-type=module', '-e', PROGRAM])
   const { mostMb, isGivenBack, ...outcome } = JSON.parse(String(printed))
   expect(outcome).toEqual({ isUsed: true, kept: 900, code: 0 })

@@ -26,7 +26,7 @@ async function started(server: Promise<TestServer>): Promise<TestServer> {
 }
 
 describe.each(TARGETS)('$name', ({ start }) => {
-  test('one text means to each session what its settings say', async () => {
+  test('one text means to each session what its settings say', { tags: 'slow' }, async () => {
     const server = await started(start())
     const [on, off, strict] = [
       await connect(server),

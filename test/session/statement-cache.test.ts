@@ -76,7 +76,7 @@ test('shapes without statements count towards the bound of all paths', () => {
   expect(caches.reduce((sum, { weight }) => sum + weight, 0)).toBeLessThan(6_000_000)
 })
 
-test('short texts with large plans do not fill a small heap', { timeout: 300_000 }, async () => {
+test('short texts with large plans do not fill a small heap', { tags: 'slow', timeout: 300_000 }, async () => {
   const server = await startAlopex({ env: { NODE_OPTIONS: '--max-old-space-size=120' } })
   onTestFinished(() => server.dispose())
   const client = await connect(server)

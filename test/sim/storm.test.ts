@@ -27,6 +27,7 @@ test('the same seed gives the same storm', async () => {
 
 test.each<Mistake>(['a disk that forgets what it has synced', 'reads that nobody confirms', 'a vote that is not kept'])(
   'a storm finds %s',
+  { tags: 'slow', timeout: LIMIT_MS },
   async (mistake) => {
     for (let seed = 1; seed <= 2000; seed++) {
       const wrong = await storm(seed, mistake).then(
@@ -37,5 +38,4 @@ test.each<Mistake>(['a disk that forgets what it has synced', 'reads that nobody
     }
     expect.fail('2,000 storms have not found it')
   },
-  LIMIT_MS,
 )

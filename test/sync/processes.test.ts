@@ -14,7 +14,7 @@ const ROOT = join(import.meta.dirname, '../..')
 const run = promisify(execFile)
 const TABLE = `CREATE TABLE t (id text PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = n)`
 
-test('the commands', async () => {
+test('the commands', { tags: 'slow' }, async () => {
   const cwd = temporaryFolder()
   const cli = (line: string): Promise<string> =>
     run(process.execPath, [join(ROOT, 'cluster-cli/bin/alopex-cli.js'), ...line.split(' ')], { cwd }).then(
@@ -89,6 +89,7 @@ test('two nodes that are killed again and again lose no write that was answered,
 
 test.skipIf(clientProgram('pg_dump') === undefined)(
   "a server's table syncs, also by COPY and after a restore",
+  { tags: 'slow' },
   async () => {
     const [first, second] = await Promise.all([startAlopex(), startAlopex()])
     for (const server of [first, second]) onTestFinished(() => server.dispose())
@@ -115,26 +116,30 @@ test.skipIf(clientProgram('pg_dump') === undefined)(
   },
 )
 
-test.skipIf(clientProgram('pg_dump') === undefined)('a restore under an open client loses no later write', async () => {
-  const server = await startAlopex()
-  onTestFinished(() => server.dispose())
-  const [a, b] = [
-    await startNode('a', { path: server.folder, onError: () => {} }, TABLE),
-    await startNode('b', {}, TABLE),
-  ]
-  await ok(a.connect(b.peer))
-  await a.sql(`INSERT INTO t VALUES ('x', 1)`)
-  await inSync(a)
-  const at = ['-h', server.host, '-p', String(server.port), '-U', 'postgres', 'alopex']
-  const { stdout: input } = await run(clientProgram('pg_dump')!, ['--clean', ...at])
-  await a.sql('UPDATE t SET n = n + 10')
-  await inSync(a)
-  expect(await psql(server, ['-q', '-v', 'ON_ERROR_STOP=1'], { input })).toMatchObject({ code: 0 })
-  await a.sql('UPDATE t SET n = n + 100')
-  const ticked = await a.tick()
-  await ok(a.close())
-  const again = await startNode('a', { path: server.folder })
-  await inSync(again)
-  expect(await agreed([again, b], 'SELECT n FROM t')).toEqual([[111]])
-  expect(ticked.error().code).toBe('restored')
-})
+test.skipIf(clientProgram('pg_dump') === undefined)(
+  'a restore under an open client loses no later write',
+  { tags: 'slow' },
+  async () => {
+    const server = await startAlopex()
+    onTestFinished(() => server.dispose())
+    const [a, b] = [
+      await startNode('a', { path: server.folder, onError: () => {} }, TABLE),
+      await startNode('b', {}, TABLE),
+    ]
+    await ok(a.connect(b.peer))
+    await a.sql(`INSERT INTO t VALUES ('x', 1)`)
+    await inSync(a)
+    const at = ['-h', server.host, '-p', String(server.port), '-U', 'postgres', 'alopex']
+    const { stdout: input } = await run(clientProgram('pg_dump')!, ['--clean', ...at])
+    await a.sql('UPDATE t SET n = n + 10')
+    await inSync(a)
+    expect(await psql(server, ['-q', '-v', 'ON_ERROR_STOP=1'], { input })).toMatchObject({ code: 0 })
+    await a.sql('UPDATE t SET n = n + 100')
+    const ticked = await a.tick()
+    await ok(a.close())
+    const again = await startNode('a', { path: server.folder })
+    await inSync(again)
+    expect(await agreed([again, b], 'SELECT n FROM t')).toEqual([[111]])
+    expect(ticked.error().code).toBe('restored')
+  },
+)

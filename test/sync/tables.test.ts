@@ -508,7 +508,7 @@ test('a chain of rows in no order takes a few attempts for each', { timeout: 120
   expect(await agreed([b], 'SELECT last_value < 2 * 60 * 2.5 FROM attempts')).toEqual([[true]])
 })
 
-test('a chain that is longer than a step is applied in its order', { timeout: 120_000 }, async () => {
+test('a chain that is longer than a step is applied in its order', { tags: 'slow', timeout: 120_000 }, async () => {
   const schema = synced('messages (id text PRIMARY KEY, follows text REFERENCES messages)')
   const [a, b] = await pair(schema, schema, { batchSize: 1024, retryIntervalMs: 3_600_000, ackTimeoutMs: 3_600_000 })
   await b.sql(`CREATE SEQUENCE attempts;

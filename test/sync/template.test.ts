@@ -5,7 +5,10 @@ import { agreed, inSync, ok, startNode, temporaryFolder } from './nodes.ts'
 
 const SCHEMA = "CREATE TABLE t (id int PRIMARY KEY, n int) WITH (alopex.sync = on, alopex.sync_counters = 'n')"
 
-test('a node whose database is put back from a copy catches up, and is heard', async () => {
+test('a node whose database is put back from a copy catches up, and is heard', {
+  tags: 'slow',
+  timeout: 60_000,
+}, async () => {
   const path = temporaryFolder()
   const b = await startNode('b', {}, SCHEMA)
   const visit = async (text: string, check?: (a: typeof b) => Promise<void>): Promise<void> => {
@@ -35,4 +38,4 @@ test('a node whose database is put back from a copy catches up, and is heard', a
     await inSync(a)
     expect(await b.database.query('TABLE t')).toEqual([{ id: 5, n: 3 }])
   })
-}, 60_000)
+})

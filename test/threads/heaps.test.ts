@@ -7,7 +7,9 @@ const GAVE_BACK = 'gave a query back: out of memory'
 /** Its texts take about a kilobyte a row, until it ends. */
 const texts = (rows: number) => `select array_agg(upper(repeat(md5(i::text), 32))) from generate_series(1, ${rows}) i`
 
-test('a query that fits on a thread is given back while the first thread has most of the memory', async () => {
+test('a query that fits on a thread is given back while the first thread has most of the memory', {
+  tags: 'slow',
+}, async () => {
   const server = await startAlopex({ args: ['--threads', '2'], env: { NODE_OPTIONS: '--max-old-space-size=400' } })
   const [holder, asker] = ['max_parallel_workers_per_gather=0', 'force_parallel_mode=on'].map(
     (setting) => new pg.Client({ host: server.host, port: server.port, user: 'postgres', options: `-c ${setting}` }),

@@ -53,59 +53,57 @@ test(
   cluster.LIMIT_MS,
 )
 
-test(
-  'the unnamed statement is the last one, wherever it was parsed',
-  async () => {
-    const { primary, client, answer, untilLent } = await startPair()
-    await answer(...unnamed(READ, ['2']))
-    expect(await answer(...unnamed('update t set v = v + 1 where id = $1 returning v', ['2']))).toEqual(['1'])
-    await untilLent()
-    expect(await answer(...run('', '2'))).toEqual(['2'])
+test('the unnamed statement is the last one, wherever it was parsed', {
+  tags: 'slow',
+  timeout: cluster.LIMIT_MS,
+}, async () => {
+  const { primary, client, answer, untilLent } = await startPair()
+  await answer(...unnamed(READ, ['2']))
+  expect(await answer(...unnamed('update t set v = v + 1 where id = $1 returning v', ['2']))).toEqual(['1'])
+  await untilLent()
+  expect(await answer(...run('', '2'))).toEqual(['2'])
 
-    await untilLent()
-    expect(await answer(...unnamed(READ, ['2']))).toEqual(['2'])
-    await answer(...run('begin'))
-    expect(await answer(...run('', '2'))).toEqual(['2'])
-    await rows(client, 'commit')
-    expect(await cluster.ask(primary, 'select v from t where id = 2')).toEqual([[2]])
+  await untilLent()
+  expect(await answer(...unnamed(READ, ['2']))).toEqual(['2'])
+  await answer(...run('begin'))
+  expect(await answer(...run('', '2'))).toEqual(['2'])
+  await rows(client, 'commit')
+  expect(await cluster.ask(primary, 'select v from t where id = 2')).toEqual([[2]])
 
-    await answer(...unnamed('update t set v = v + 1 where id = $1', ['1']))
-    await untilLent()
-    await rows(client, 'select 1')
-    expect(await answer(...run('', '1'))).toEqual([expect.stringContaining('26000')])
+  await answer(...unnamed('update t set v = v + 1 where id = $1', ['1']))
+  await untilLent()
+  await rows(client, 'select 1')
+  expect(await answer(...run('', '1'))).toEqual([expect.stringContaining('26000')])
 
-    await untilLent()
-    const block = [query('begin'), query('update t set v = 9'), ...run('read', '2'), query('rollback')]
-    expect(await answer(...block, ...run('read', '2'))).toEqual(['9', '2'])
-  },
-  cluster.LIMIT_MS,
-)
+  await untilLent()
+  const block = [query('begin'), query('update t set v = 9'), ...run('read', '2'), query('rollback')]
+  expect(await answer(...block, ...run('read', '2'))).toEqual(['9', '2'])
+})
 
-test(
-  'sessions end with their database, lent ones too, and the replica goes on',
-  async () => {
-    const { primary, replica } = await startPair()
-    await cluster.ask(primary, 'create database gone')
-    const client = await RawClient.start(replica.port, { user: 'postgres', database: 'gone', options: LENT })
-    onTestFinished(() => client.close())
-    const idle = await RawClient.start(replica.port, { user: 'postgres', database: 'gone' })
-    onTestFinished(() => idle.close())
-    const read = async () => rowsOf(await ask(client, ...unnamed('select $1::int', ['1'])))
-    const waitEvent = () => cluster.ask(replica, "select wait_event from pg_stat_activity where datname = 'gone'")
-    await expect.poll(() => read().then(waitEvent)).toContainEqual(['Thread1'])
-    await read()
-    await cluster.ask(primary, 'drop database gone')
-    await cluster.untilAnswer(replica, "select from pg_database where datname = 'gone'", [])
-    for (let i = 0; i < 20; i++) {
-      client.send(...unnamed('select $1::int', ['1']))
-      await setTimeout(2)
-    }
-    for (const answer of rowsOf(await client.rest())) expect(answer).toMatch(/3D000|57P04/)
-    expect(await idle.rest()).toEqual([expect.stringMatching(/^E FATAL 57P04/), 'closed'])
-    expect(await cluster.ask(replica, 'select 1')).toEqual([[1]])
-  },
-  cluster.LIMIT_MS,
-)
+test('sessions end with their database, lent ones too, and the replica goes on', {
+  tags: 'slow',
+  timeout: cluster.LIMIT_MS,
+}, async () => {
+  const { primary, replica } = await startPair()
+  await cluster.ask(primary, 'create database gone')
+  const client = await RawClient.start(replica.port, { user: 'postgres', database: 'gone', options: LENT })
+  onTestFinished(() => client.close())
+  const idle = await RawClient.start(replica.port, { user: 'postgres', database: 'gone' })
+  onTestFinished(() => idle.close())
+  const read = async () => rowsOf(await ask(client, ...unnamed('select $1::int', ['1'])))
+  const waitEvent = () => cluster.ask(replica, "select wait_event from pg_stat_activity where datname = 'gone'")
+  await expect.poll(() => read().then(waitEvent)).toContainEqual(['Thread1'])
+  await read()
+  await cluster.ask(primary, 'drop database gone')
+  await cluster.untilAnswer(replica, "select from pg_database where datname = 'gone'", [])
+  for (let i = 0; i < 20; i++) {
+    client.send(...unnamed('select $1::int', ['1']))
+    await setTimeout(2)
+  }
+  for (const answer of rowsOf(await client.rest())) expect(answer).toMatch(/3D000|57P04/)
+  expect(await idle.rest()).toEqual([expect.stringMatching(/^E FATAL 57P04/), 'closed'])
+  expect(await cluster.ask(replica, 'select 1')).toEqual([[1]])
+})
 
 test.each([
   ['set alopex.max_staleness = 0', '0'],
@@ -113,11 +111,11 @@ test.each([
   ['create temp table t as select 1 as id, 5 as v', '5'],
 ])(
   'a session that needs the primary comes back, and stays: %s',
+  { tags: 'slow', timeout: cluster.LIMIT_MS },
   async (statement, value) => {
     const { client, read, isLent } = await startPair()
     expect(await rows(client, statement)).toEqual([])
     await expect.poll(isLent).toBe(false)
     for (let i = 0; i < 10; i++) expect([await read(), await isLent()]).toEqual([[value], false])
   },
-  cluster.LIMIT_MS,
 )

@@ -46,7 +46,7 @@ test('no change of an exported file changes its rows', async () => {
   expect([...found]).toEqual([['22P04', expect.any(String)]])
 })
 
-test('without checksums, no value turns into NULL', async () => {
+test('without checksums, no value turns into NULL', { tags: 'slow' }, async () => {
   const instance = await DuckDBInstance.create(':memory:')
   const connection = await instance.connect()
   await connection.run(`COPY (SELECT nullif(n, 3)::int AS n, (n % 2)::int AS few FROM range(20) r(n))
@@ -145,7 +145,7 @@ async function fromDuckDb(query: string): Promise<void> {
   instance.closeSync()
 }
 
-test('fields of a struct that disagree on the list round them', async () => {
+test('fields of a struct that disagree on the list round them', { tags: 'slow' }, async () => {
   await fromDuckDb(`FROM (VALUES ([{a: 1, b: 1}, {a: 1, b: 1}]), (NULL), ([]), ([NULL]), ([{a: 1, b: 1}])) v(list)`)
   await db.execute('CREATE TABLE pairs (list jsonb, id serial)')
   const shapes = `SELECT regexp_replace(list::text, '[{][^}]*[}]', '{}', 'g') AS list FROM loaded ORDER BY id`

@@ -40,7 +40,7 @@ test.each([
     `CREATE FUNCTION f() RETURNS int BEGIN ATOMIC INSERT INTO base VALUES (1) ON CONFLICT ${target} DO NOTHING; SELECT 1; END;
      CREATE TABLE t (n int DEFAULT f()); INSERT INTO t DEFAULT VALUES`,
   ]),
-])('%s, through %s', { timeout: 60_000 }, async (_, format, setup) => {
+])('%s, through %s', { tags: 'slow', timeout: 60_000 }, async (_, format, setup) => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-early-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const to = join(folder, `export.${format}`)

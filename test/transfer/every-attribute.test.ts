@@ -68,7 +68,7 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     expect(await dump(target, 'imported')).toBe(await dump(source, 'alopex'))
   })
 
-  test('what the target has made for the schema stays as it is', async () => {
+  test('what the target has made for the schema stays as it is', { tags: 'slow' }, async () => {
     await execute(target, 'postgres', 'create database ready')
     const own = "create collation loose (locale = 'C'); create text search configuration bare_french (copy = simple)"
     await execute(target, 'ready', own)
@@ -77,22 +77,22 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     expect(await dump(target, 'ready')).not.toContain('stems')
   })
 
-  test('a partition that is exported alone keeps its key, check and indexes', async () => {
+  test('a partition that is exported alone keeps its key, check and indexes', { tags: 'slow' }, async () => {
     await exportTo('alone', '--table', 'early', 'base')
     expect(await dump(target, 'alone')).toMatch(/parted_id_check CHECK.*early_pkey PRIMARY KEY.*INDEX own_name/s)
   })
 
-  test('a migration has owners, rights and policies too', async () => {
+  test('a migration has owners, rights and policies too', { tags: 'slow' }, async () => {
     await execute(source, 'alopex', RIGHTS!)
     expect(await migrateTo('migrated')).not.toContain('not carried')
     expect(await dump(target, 'migrated')).toBe(await dump(source, 'alopex'))
   })
 
-  test('an export names what only policies use', async () => {
+  test('an export names what only policies use', { tags: 'slow' }, async () => {
     expect(await exportTo('unguarded')).toContain('not exported: collations, text search configurations, owners')
   })
 
-  test('the rest is named, and is in the way of nothing', async () => {
+  test('the rest is named, and is in the way of nothing', { tags: 'slow' }, async () => {
     await execute(source, 'alopex', NAMED!)
     const named = [
       'foreign tables, foreign servers and wrappers, rules, aggregates, range types, base and shell types, operators, casts, collations',

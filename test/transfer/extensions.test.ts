@@ -56,7 +56,7 @@ test('an import and a migration bring every row once, in the installed version',
     expect(await run(target, copy, SEEN!)).toBe(await run(source, 'alopex', SEEN!))
 })
 
-test("the target's own rows are not replaced, and another version's tables not filled", async () => {
+test("the target's own rows are not replaced, and another version's tables not filled", { tags: 'slow' }, async () => {
   await expect(importInto('used', "create extension post version '1'")).rejects.toThrow('depot.rule already has rows')
   await expect(migrate(source, 'used')).rejects.toThrow('depot.rule already has rows')
   await expect(importInto('newer', 'create extension post')).rejects.toThrow(
@@ -69,7 +69,7 @@ test('a snapshot can be made where an extension of the maintenance database owns
   await command('alopex-cli', 'snapshot', 'create', ...at(source, 'alopex'), '--out', join(folder, 'all.alopex'))
 })
 
-test('a live migration follows them, and an update of the extension stops it', async () => {
+test('a live migration follows them, and an update of the extension stops it', { tags: 'slow' }, async () => {
   const live = migrate(source, 'live', '--live')
   onTestFinished(() => void live.child.kill('SIGKILL'))
   const ended = live.catch((error: Error) => error.message)
@@ -85,7 +85,7 @@ test('a live migration follows them, and an update of the extension stops it', a
   expect(await run(target, 'live', SEEN!)).toBe(expected)
 })
 
-test.runIf(postgresBin())("PostgreSQL's added tables arrive, also by a subscription", async () => {
+test.runIf(postgresBin())("PostgreSQL's added tables arrive, also by a subscription", { tags: 'slow' }, async () => {
   const postgres = await startPostgres({ args: ['-c', 'wal_level=logical'] })
   onTestFinished(() => postgres.dispose())
   const table = 'create table q (a int primary key); alter extension citext add table q'

@@ -33,7 +33,7 @@ describe.each(Object.keys(STARTS))('to %s', (name) => {
   })
   afterAll(() => Promise.all(servers.map((server) => server.dispose())))
 
-  test.each(['closed', 'open'])("with the server's end %s", async (end) => {
+  test.each(['closed', 'open'])("with the server's end %s", { tags: 'slow' }, async (end) => {
     const { host, port } = servers.at(-1)!
     const sockets: Socket[] = []
     const proxy = createServer((near) => {

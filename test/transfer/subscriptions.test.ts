@@ -265,7 +265,7 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     expect(await ask(here, fired)).toEqual(await ask(oracle, fired))
   })
 
-  test('follows tables that are altered or replaced while it runs, as PostgreSQL does', async () => {
+  test('follows tables that are altered or replaced while it runs, as PostgreSQL does', { tags: 'slow' }, async () => {
     const names = ['parted', 'keyless', 'retyped', 'rescaled', 'referred']
     const each = (text: string) => names.map((name) => text.replaceAll('@', name)).join(';')
     const tables = `${each('create table @ (id int, n numeric); alter table @ replica identity full')};
@@ -435,37 +435,41 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
   test.each([
     ['in the same words', 'dbname=postgres'],
     ['in other words', 'dbname = postgres application_name=second'],
-  ])('leaves such a table to the subscription that has it, which names the publisher %s', async (_, words) => {
-    const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
-    onTestFinished(async () => {
-      await both('drop table rotated, rotated_1')
-      await ask(publisher, 'drop publication rotated, heir')
-    })
-    await both('create table rotated (n int); create table heir (n int)')
-    await subscribe('rotated')
-    await ask(publisher, 'alter publication rotated add table heir; create publication heir for table heir')
-    await ask(publisher, 'insert into rotated values (1)')
-    await untilAnswer(here, 'table rotated', [[1]])
-    await ask(
-      here,
-      `${create.replace('feed', 'second').replace('dbname=postgres', words)} heir with (copy_data = false)`,
-    )
-    onTestFinished(async () => void (await ask(here, 'drop subscription if exists second')))
-    await both('alter table rotated rename to rotated_1; alter table heir rename to rotated')
-    await ask(publisher, 'insert into rotated values (2); insert into rotated_1 values (3)')
-    await untilAnswer(here, 'select max(n) from rotated_1', [[3]])
-    await untilAnswer(here, 'select max(n) from rotated', [[2]])
-    await expect.poll(() => here.said).toMatch(/leaves out the changes of .*rotated.*which subscription "second" has/)
-    const [[end]] = (await ask(publisher, 'select pg_current_wal_lsn()::text')) as [[string]]
-    await ask(publisher, 'insert into rotated values (4)')
-    await untilAnswer(here, `select bool_and(position > '${end}') from alopex_subscription.subscriptions`, [[true]])
-    await untilAnswer(here, 'select max(n) from rotated', [[4]])
-    expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4]])
-    await ask(here, 'drop subscription second')
-    await ask(publisher, 'insert into rotated values (5); insert into rotated_1 values (6)')
-    await untilAnswer(here, 'select max(n) from rotated_1', [[6]])
-    expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4], [5]])
-  })
+  ])(
+    'leaves such a table to the subscription that has it, which names the publisher %s',
+    { tags: 'slow' },
+    async (_, words) => {
+      const both = (sql: string) => ask(here, sql).then(() => ask(publisher, sql))
+      onTestFinished(async () => {
+        await both('drop table rotated, rotated_1')
+        await ask(publisher, 'drop publication rotated, heir')
+      })
+      await both('create table rotated (n int); create table heir (n int)')
+      await subscribe('rotated')
+      await ask(publisher, 'alter publication rotated add table heir; create publication heir for table heir')
+      await ask(publisher, 'insert into rotated values (1)')
+      await untilAnswer(here, 'table rotated', [[1]])
+      await ask(
+        here,
+        `${create.replace('feed', 'second').replace('dbname=postgres', words)} heir with (copy_data = false)`,
+      )
+      onTestFinished(async () => void (await ask(here, 'drop subscription if exists second')))
+      await both('alter table rotated rename to rotated_1; alter table heir rename to rotated')
+      await ask(publisher, 'insert into rotated values (2); insert into rotated_1 values (3)')
+      await untilAnswer(here, 'select max(n) from rotated_1', [[3]])
+      await untilAnswer(here, 'select max(n) from rotated', [[2]])
+      await expect.poll(() => here.said).toMatch(/leaves out the changes of .*rotated.*which subscription "second" has/)
+      const [[end]] = (await ask(publisher, 'select pg_current_wal_lsn()::text')) as [[string]]
+      await ask(publisher, 'insert into rotated values (4)')
+      await untilAnswer(here, `select bool_and(position > '${end}') from alopex_subscription.subscriptions`, [[true]])
+      await untilAnswer(here, 'select max(n) from rotated', [[4]])
+      expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4]])
+      await ask(here, 'drop subscription second')
+      await ask(publisher, 'insert into rotated values (5); insert into rotated_1 values (6)')
+      await untilAnswer(here, 'select max(n) from rotated_1', [[6]])
+      expect(await ask(here, 'table rotated order by n')).toEqual([[2], [4], [5]])
+    },
+  )
 
   test("takes no other database for its publisher, though the tables' oids are the same", async () => {
     const tables = 'create table shard (n int); create table fresh (n int)'
@@ -500,7 +504,9 @@ describe.skipIf(postgresBin() === undefined)('a subscription', { timeout: LIMIT_
     await untilAnswer(here, 'table shard', [[1]])
   })
 
-  test('takes no other server for its publisher, though that has a slot of the same name', async () => {
+  test('takes no other server for its publisher, though that has a slot of the same name', {
+    tags: 'slow',
+  }, async () => {
     const twins = await Promise.all([0, 1].map(() => startPostgres({ args: ['-c', 'wal_level=logical'] })))
     onTestFinished(async () => void (await Promise.all(twins.map((twin) => twin.dispose()))))
     const [near, far] = twins as [TestServer, TestServer]

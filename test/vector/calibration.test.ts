@@ -173,31 +173,36 @@ describe('a calibration', () => {
   test.each([
     { size: 20, dimensions: 128, limits: [10, 30] },
     { size: 150, dimensions: 32, limits: [10, 300] },
-  ])('of bits holds where clusters of $size end', { timeout: 120_000 }, async ({ size, dimensions, limits }) => {
-    const chance = random(41)
-    const noise = () => Array.from({ length: dimensions }, () => chance() - 0.5)
-    const centres = Array.from({ length: Math.floor(STORED / size) }, noise)
-    const text = (i: number) => `'[${noise().map((x, j) => (centres[i % centres.length]![j]! + x * 0.3).toFixed(4))}]'`
-    const db = await openDatabaseOver()
-    try {
-      await db.run(`create table q (id int primary key, v vector(${dimensions}))`)
-      await db.run(`insert into q values ${Array.from({ length: STORED }, (_, i) => `(${i}, ${text(i)})`)}`)
-      await db.run('create index on q using hnsw (v vector_cosine_ops) with (quantization = bit)')
-      await db.run('set enable_seqscan = off')
-      while (db.indexes()[0]!.status.calibration.length === 0) await new Promise((resolve) => setTimeout(resolve, 20))
-      for (const limit of limits) {
-        let found = 0
-        for (let i = 0; i < 40; i++) {
-          const near = `select id from q order by (v <=> ${text(i)})`
-          const truth = new Set((await db.rows(`${near} + 0 limit ${limit}`)).flat())
-          found += (await db.rows(`${near} limit ${limit}`)).flat().filter((id) => truth.has(id)).length
+  ])(
+    'of bits holds where clusters of $size end',
+    { tags: 'slow', timeout: 120_000 },
+    async ({ size, dimensions, limits }) => {
+      const chance = random(41)
+      const noise = () => Array.from({ length: dimensions }, () => chance() - 0.5)
+      const centres = Array.from({ length: Math.floor(STORED / size) }, noise)
+      const text = (i: number) =>
+        `'[${noise().map((x, j) => (centres[i % centres.length]![j]! + x * 0.3).toFixed(4))}]'`
+      const db = await openDatabaseOver()
+      try {
+        await db.run(`create table q (id int primary key, v vector(${dimensions}))`)
+        await db.run(`insert into q values ${Array.from({ length: STORED }, (_, i) => `(${i}, ${text(i)})`)}`)
+        await db.run('create index on q using hnsw (v vector_cosine_ops) with (quantization = bit)')
+        await db.run('set enable_seqscan = off')
+        while (db.indexes()[0]!.status.calibration.length === 0) await new Promise((resolve) => setTimeout(resolve, 20))
+        for (const limit of limits) {
+          let found = 0
+          for (let i = 0; i < 40; i++) {
+            const near = `select id from q order by (v <=> ${text(i)})`
+            const truth = new Set((await db.rows(`${near} + 0 limit ${limit}`)).flat())
+            found += (await db.rows(`${near} limit ${limit}`)).flat().filter((id) => truth.has(id)).length
+          }
+          expect(found / 40 / limit, `LIMIT ${limit}`).toBeGreaterThan(0.93)
         }
-        expect(found / 40 / limit, `LIMIT ${limit}`).toBeGreaterThan(0.93)
+      } finally {
+        await db.close()
       }
-    } finally {
-      await db.close()
-    }
-  })
+    },
+  )
 
   test('is made again when some vectors of a harder kind have come', { timeout: 120_000 }, async () => {
     const db = await openDatabaseOver()

@@ -44,7 +44,10 @@ test('a volatile filter is asked of no more rows than its search needs', async (
   expect(calls.size).toBe(1)
 })
 
-test('a row that the filter fails for, beyond the reach of a search, fails none', async () => {
+test('a row that the filter fails for, beyond the reach of a search, fails none', {
+  tags: 'slow',
+  timeout: 300_000,
+}, async () => {
   await database.run(`create table e as select i as id, (i % 10)::text as code, ${vector(drawn('i'))} as v from generate_series(1, 6000) i;
     alter table e add primary key (id);
     create index on e using hnsw (v vector_l2_ops) with (quantization = f16);
@@ -56,7 +59,7 @@ test('a row that the filter fails for, beyond the reach of a search, fails none'
   await database.run(`update e set code = 'none' where id =
     (select id from e order by (v <-> (select v from e where id = 1)) + 0 offset ${effort * 3} limit 1)`)
   for (let i = 0; i < 8; i++) expect(await database.rows(search)).toHaveLength(10)
-}, 300_000)
+})
 
 test('its searches come to find what was promised', async () => {
   await recall(18001, 150)

@@ -66,7 +66,7 @@ test('a join that drops nearly all rows leaves a quantized index for one exact s
   expect(await database.rows(`${query} limit 10`)).toEqual(await database.rows(`${query} + 0 limit 10`))
 })
 
-test('a search for one row gets past a large cluster too', async () => {
+test('a search for one row gets past a large cluster too', { tags: 'slow', timeout: 300_000 }, async () => {
   await database.run(`create table loose (id int primary key, topic int, v vector(48));
     insert into loose select i, topic, ${around(1.5, 'i')} from generate_series(1, 30000) i join topic on topic = i % 40;
     create index on loose using hnsw (v vector_l2_ops) with (quantization = bit);
@@ -83,4 +83,4 @@ test('a search for one row gets past a large cluster too', async () => {
     if ((await nearest('')) === (await nearest('+ 0'))) found++
   }
   expect(found / points.length).toBeGreaterThanOrEqual(0.95)
-}, 300_000)
+})

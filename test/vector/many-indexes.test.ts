@@ -43,7 +43,10 @@ test('more indexes than descriptors are saved, loaded, searched and dropped', { 
   expect(checkpoints(server)).toBe(TENANTS - 1)
 })
 
-test('a replica forgets indexes that are dropped while they wait to be loaded', { timeout: 180_000 }, async () => {
+test('a replica forgets indexes that are dropped while they wait to be loaded', {
+  tags: 'slow',
+  timeout: 180_000,
+}, async () => {
   const start = nodeStarter()
   const primary = await start('primary', '--mode', 'primary')
   await ask(primary, TABLES)

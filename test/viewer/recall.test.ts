@@ -33,7 +33,7 @@ test.each([
   ['clustered', 'vector_cosine_ops', '<=>'],
   ['of many lengths', 'vector_ip_ops', '<#>'],
   ['huge', 'vector_l2_ops', '<->'],
-] as const)('vectors that are %s, by %s', async (kind, operatorClass, operator) => {
+] as const)('vectors that are %s, by %s', { tags: 'slow' }, async (kind, operatorClass, operator) => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
   onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
   const [data, file] = [join(folder, 'data'), join(folder, 'snapshot')]

@@ -311,7 +311,7 @@ describe.skipIf(CHROMIUM === undefined)('in a browser', () => {
     expect(await codeOf(foreign)).toBe('58P01')
   }, 60_000)
 
-  test('neither a download that stands still nor a closed viewer is waited for', async () => {
+  test('neither a download that stands still nor a closed viewer is waited for', { tags: 'slow' }, async () => {
     isStalled = true
     expect(await codeOf('/stalled.alopex').finally(() => (isStalled = false))).toBe('58030')
     expect(await inPage(`viewer.close(); return await failed(viewer.query('SELECT'))`)).toMatch(/^08003/)
