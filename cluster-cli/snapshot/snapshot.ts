@@ -11,6 +11,7 @@ import { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
 import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
+import { refuseStoreFile } from '../../server/store-files.ts'
 import { removeOnSignal } from '../../server/transfer/interruption.ts'
 import { withProgress } from '../../server/transfer/progress.ts'
 import { Archive, BackupError } from '../backup/archive.ts'
@@ -32,6 +33,7 @@ export async function createSnapshot({
   ...choice
 }: SnapshotRequest): Promise<{ readonly bytes: number; readonly tables: number }> {
   const file = resolve(out)
+  refuseStoreFile(file)
   const folder = await mkdtemp(join(dirname(file), '.snapshot-'))
   const spare = removeOnSignal(folder)
   try {

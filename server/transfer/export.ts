@@ -25,6 +25,7 @@ import { pipeline } from 'node:stream/promises'
 import type pg from 'pg'
 import { syncPath } from '../../storage/engine/sync-path.ts'
 import { ConfigError } from '../config/config.ts'
+import { refuseStoreFile } from '../store-files.ts'
 import { pathWarnings } from './bare-names.ts'
 import { copyOut } from './copy-streams.ts'
 import { FORMATS, type Format, type FormatName, formatOf, ownRows } from './formats.ts'
@@ -100,6 +101,7 @@ export async function exportTables(
   // What cannot be replaced is refused before the work.
   await isEarlierExport(await inRealFolder(options.to))
   const to = await behindLinks(await inRealFolder(options.to))
+  refuseStoreFile(to)
   await client.query(PLAIN_STYLES)
   const storage = await readStorage(client)
   const all = await tablesOf(client)

@@ -4,6 +4,7 @@ import { lstatSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, syml
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
+import { createSnapshot } from '../../cluster-cli/snapshot/snapshot.ts'
 import { exportTables } from '../../server/transfer/export.ts'
 import { withClient } from '../../server/transfer/place.ts'
 import { QUIET } from '../../server/transfer/progress.ts'
@@ -51,4 +52,19 @@ test('`..` behind a link leads where the system goes', { timeout: 60_000 }, asyn
     'n\n1\n',
     'n\n1\n',
   ])
+})
+
+test("a store's own file is not written over, and others may lie beside it", { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-targets-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  await withClient({ folder, database: 'alopex' }, async (client) => {
+    await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
+    symlinkSync('CURRENT', join(folder, 'link.csv'))
+    for (const name of ['CURRENT', 'link.csv', 'node.json'])
+      await expect(exportTables(client, { to: join(folder, name) }, QUIET)).rejects.toThrow("the store's own")
+    await exportTables(client, { to: join(folder, 't.csv') }, QUIET)
+  })
+  const request = { from: folder, out: join(folder, 'CURRENT'), database: 'alopex', tables: [] }
+  await expect(createSnapshot(request)).rejects.toThrow("the store's own")
+  expect(readFileSync(join(folder, 'CURRENT'), 'utf8')).toMatch(/^MANIFEST/)
 })

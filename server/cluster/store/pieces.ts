@@ -12,6 +12,7 @@ import { type FileHandle, lstat, open, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
 import { sqlError } from '../../../sql/types/error.ts'
+import { isMadeByStore } from '../../store-files.ts'
 
 export const PIECE_BYTES = 4 << 20
 
@@ -27,17 +28,11 @@ export const VISITORS = 'visitors'
 /** Of the node, not of its store. */
 const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, SETTINGS, CLAIM, VISITORS])
 
-/** What the engine and a database make in their folder. People keep other things there: certificates, settings, backups. */
-const MADE_BY_STORE = [
-  /^(?:CURRENT|IDENTITY|LOCK|LOG|LOG\.old\.\d+|MANIFEST-\d+|OPTIONS-\d+(?:\.dbtmp)?|\d{6,}\.(?:sst|log|dbtmp)(?:\.trash)?)$/,
-  /^(?:synced-\d+-\d+|.+\.ingest|reserve|vector|checkpoints\.tmp|incoming\.tmp|sync-mark|backup-marks)$/,
-]
-
 /** Of a file that arrives. */
 export const isOfStore = (name: string): boolean => !STAYS.has(name) && !name.startsWith(ASIDE)
 /** What has to make way for another store. */
 export const storeFiles = async (folder: string): Promise<readonly string[]> =>
-  (await readdir(folder)).filter((name) => MADE_BY_STORE.some((pattern) => pattern.test(name)))
+  (await readdir(folder)).filter(isMadeByStore)
 
 export interface StoreFile {
   readonly name: string
