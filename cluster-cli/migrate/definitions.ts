@@ -20,6 +20,8 @@ import { SUBSCRIPTION_SCHEMA } from '../../sql/catalog/descriptors/subscription-
 import { column } from './connections.ts'
 
 export interface Definitions {
+  /** The oid of the one whose changes are followed. Earlier releases have noted none. */
+  readonly database?: number
   /** Those that have rows of their own. */
   readonly tables: readonly Table[]
   readonly statements: readonly string[]

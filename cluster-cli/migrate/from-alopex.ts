@@ -1,20 +1,13 @@
 /** An Alopex server or cluster as the source. Its store's versions are the log (sql/session/row-changes.ts). */
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import {
-  BrokenOff,
-  type Change,
-  type Piece,
-  type Position,
-  type Row,
-  type Stream,
-} from '../../server/transfer/changes/change.ts'
+import type { Change, Piece, Position, Row, Stream } from '../../server/transfer/changes/change.ts'
 import type { Table } from '../../server/transfer/changes/tables.ts'
 import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
 import { MOVED_TO, MOVER, MOVING } from '../../sql/session/settings/cluster.ts'
 import { column } from './connections.ts'
 import type { Definitions } from './definitions.ts'
-import { redefined, type Source } from './source.ts'
+import { forgotten, redefined, type Source } from './source.ts'
 
 const ENDING_MS = 30_000
 const PREPARED = 'SELECT gid FROM pg_prepared_xacts WHERE database = current_database()'
@@ -69,7 +62,7 @@ export class AlopexSource implements Source {
         .query<Told>('SELECT * FROM alopex_changes($1, $2, $3)', [name, after, waitMs])
         .catch((error: unknown) => {
           if (!(error instanceof pg.DatabaseError) || error.code !== '55000') throw error
-          throw new BrokenOff('the source no longer has the changes that the target lacks: it keeps them for an hour')
+          throw forgotten('the source no longer has the changes that the target lacks: it keeps them for an hour')
         })
       const end = rows.find(({ change }) => change === 'end')
       if (end !== undefined) after = BigInt(end.up_to)

@@ -8,7 +8,7 @@
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
-import { BrokenOff, type Position, type Stream } from '../../server/transfer/changes/change.ts'
+import type { Position, Stream } from '../../server/transfer/changes/change.ts'
 import { Decoder, type Relation, readPosition, startCommand } from '../../server/transfer/changes/pgoutput.ts'
 import { OWN_SCHEMA, readTables, type Table } from '../../server/transfer/changes/tables.ts'
 import { WalStream } from '../../server/transfer/changes/wal-stream.ts'
@@ -16,7 +16,7 @@ import { literal, nameOf, quoted } from '../../server/transfer/formats.ts'
 import { column } from './connections.ts'
 import { type Definitions, tableNames } from './definitions.ts'
 import { foreignSchema, requireOwnSchemas } from './own-schemas.ts'
-import { redefined, type Source } from './source.ts'
+import { forgotten, redefined, type Source } from './source.ts'
 
 const REFUSAL = `${OWN_SCHEMA}.refuse()`
 const HAS_MOVED = 'has moved to'
@@ -145,7 +145,7 @@ export class PostgresSource implements Source {
     const text = "SELECT confirmed_flush_lsn FROM pg_replication_slots WHERE slot_name = $1 AND wal_status <> 'lost'"
     const [confirmed] = await column(this.#client, text, [name])
     if (confirmed === undefined || readPosition(confirmed) > after)
-      throw new BrokenOff(`the source's slot ${name} is gone, or no longer has the changes that the target lacks`)
+      throw forgotten(`the source's slot ${name} is gone, or no longer has the changes that the target lacks`)
     const command = startCommand(name, [`${name}_all`, `${name}_inserts`], after)
     const decoder = new Decoder((relation) => unchanged(relation, tables))
     return new WalStream(await this.#ownReplication(), command, decoder, after)

@@ -187,8 +187,9 @@ export class Migration {
     await this.source.release(name)
     if (isLive) {
       const position = await this.source.atSnapshot(name, () => this.#copy(true))
+      const definitions = { ...this.#progress!.definitions, database: await this.#sourceDatabase() }
       await this.#to.query('BEGIN')
-      await this.#note({ phase: 'following', position })
+      await this.#note({ phase: 'following', position, definitions })
       return
     }
     const tables = await readTables(this.#from)
@@ -285,9 +286,25 @@ export class Migration {
 
   /** Until all that the source has committed by now is at the target. */
   async catchUp(): Promise<void> {
-    if (this.#stream === undefined) await this.#compareDefinitions()
+    if (this.#stream === undefined) {
+      await this.#refuseOtherDatabase()
+      await this.#compareDefinitions()
+      // Also where nothing seems to be missing: only this shows that the source knows the migration.
+      await this.#applyNext(HASTE_MS)
+    }
     const end = await this.source.now()
     while (this.#progress!.position < end) await this.#applyNext(HASTE_MS)
+  }
+
+  /** A server keeps the changes of all its databases under a migration's name, and two made from one template look alike. */
+  async #refuseOtherDatabase(): Promise<void> {
+    const { database } = this.#progress!.definitions
+    if (database !== undefined && database !== (await this.#sourceDatabase()))
+      throw new BrokenOff('the target was filled from another database: check --from before you begin anew')
+  }
+
+  async #sourceDatabase(): Promise<number> {
+    return (await column<number>(this.#from, 'SELECT oid FROM pg_database WHERE datname = current_database()'))[0]!
   }
 
   /** By default until a switch wants to take over. */

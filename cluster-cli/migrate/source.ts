@@ -38,4 +38,7 @@ export interface Source {
   state(): Promise<'open' | 'stopped' | 'moved'>
 }
 
+export const forgotten = (how: string): BrokenOff =>
+  new BrokenOff(`${how}. Or the target was filled from another source: check --from before you begin anew`)
+
 export const redefined = (what: string): BrokenOff => new BrokenOff(`definitions have changed at the source: ${what}`)

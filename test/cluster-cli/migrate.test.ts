@@ -107,6 +107,22 @@ describe.each(['alopex', ...(postgresBin() === undefined ? [] : ['postgres'])])(
   const leftAtSource = (database: string): Promise<string> =>
     run(source, database, 'select (select count(*) from pg_replication_slots) + (select count(*) from pg_publication)')
 
+  test('a target takes no changes of another database than has filled it', { timeout: LIMIT_MS }, async () => {
+    await make('meant', 'create table t (id int primary key)')
+    await run(source, 'postgres', 'create database mistaken template meant')
+    const live = migrate('meant', '--live')
+    await live.isCurrent()
+    live.child.kill('SIGKILL')
+    await live.ended
+    await run(source, 'meant', 'insert into t values (1)')
+    await run(source, 'mistaken', 'insert into t values (2)')
+    const mistake = await migrate('mistaken', '-d', 'meant', '--switch').ended
+    expect(await run(target, 'meant', 'table t')).toBe('')
+    expect(mistake).toEqual({ code: 1, said: expect.stringContaining('check --from') })
+    expect(await migrate('meant', '--switch').ended).toMatchObject({ code: 0 })
+    expect(await run(target, 'meant', 'table t')).toBe('1\n')
+  })
+
   test('a target that has lost to another one is not called switched', {
     tags: 'slow',
     timeout: LIMIT_MS,
