@@ -80,7 +80,7 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     await sql('drop table four, far')
   })
 
-  test('does not take apart what a merge by hand brings together', { tags: 'slow' }, async () => {
+  test('does not take apart what a merge by hand brings together', async () => {
     await sql('create table gathered (id int primary key) with (alopex.replicas = 1)')
     await sql('insert into gathered select generate_series(1, 1300)')
     await sql("select alopex_split('gathered', i * 100) from generate_series(1, 12) i")
@@ -153,7 +153,7 @@ describe('a cluster', { timeout: LIMIT_MS }, () => {
     })
   })
 
-  test('drains its coordinator, and the next one goes on with the same settings', { tags: 'slow' }, async () => {
+  test('drains its coordinator, and the next one goes on with the same settings', async () => {
     expect((await run('alopex-cluster', node('c'), 'drain', 'a')).text).toMatch(/a has handed over all its ranges\n$/)
     expect(await sql("select count(*)::int from alopex_ranges() where 'a' = any (members)")).toEqual([[0]])
     expect(await sql('show alopex.range_size')).toEqual([['256kB']])
