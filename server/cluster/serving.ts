@@ -136,6 +136,7 @@ export class Serving {
     const { courier } = state
     // What reads here all the same is refused where the store may lack rows.
     if (courier !== undefined && role === 'replica') this.#roster.whereabouts.setRoutes([], 0)
+    if (courier !== undefined) this.#roster.whereabouts.setFollower(role === 'replica')
     this.#undistributed = courier === undefined ? exchangeable(state.engine) : undefined
     const engine = courier?.engineOver(state.engine) ?? this.#undistributed?.engine ?? state.engine
     this.kv = await openKv(engine, { clock: systemClock, openLog: this.#openLog, memoryLeft })
@@ -231,6 +232,7 @@ export class Serving {
       else {
         // One that was behind has applied what came next too: its tables are at no one moment any more.
         await database.stopAnswering(hasDirectory(this.#state.engine) ? 0 : LAST_READS_MS)
+        this.#roster.whereabouts.setFollower(true)
         store.exchange(this.#state.courier!.engineOver(this.#state.engine))
       }
       this.#options.log.info('the cluster is distributed now')

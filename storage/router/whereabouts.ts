@@ -59,6 +59,7 @@ interface Spans {
   readonly term: number
   /** The term of the last coordinator that has had versions removed here. */
   readonly purgedIn: number
+  readonly isFollower?: boolean
 }
 
 // Places among the counters. The version is odd while spans and numbers are being laid out anew.
@@ -148,6 +149,11 @@ export class Whereabouts {
       lastId,
       term,
     })
+  }
+
+  /** True: this node's database is open while another one coordinates. A coordinator may be without routes too, for a moment. */
+  setFollower(isFollower: boolean): void {
+    this.#layOut({ ...this.#spans, isFollower })
   }
 
   /** Called before the range is among the routes, and before each of its commits is visible. */
@@ -261,6 +267,11 @@ export class Whereabouts {
   /** As of the last question. */
   get hasRoutes(): boolean {
     return this.#spans.listed.length > 0
+  }
+
+  /** As of the last question. */
+  get isFollower(): boolean {
+    return this.#spans.isFollower === true
   }
 
   /** The place of the first route that ends behind the key. */

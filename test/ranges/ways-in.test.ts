@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { readIdentity } from '../../server/cluster/members/identity.ts'
+import { Config, Database } from '../../server/library/alopex.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 import { program } from '../support/doors.ts'
 import { freePort, type TestServer } from '../support/server.ts'
@@ -92,6 +93,23 @@ test('a primary and its replicas become a distributed cluster under their sessio
   await ask(third, 'update large set n = 0')
   await first.start()
   await untilAnswer(first, 'select alopex_is_distributed(), sum(n)::int from large', [[true, 0]])
+})
+
+test("a stopped node's folder does not pass for the cluster, though it holds every range", {
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const first = await start('first', '--mode', 'primary')
+  const second = await start('second', '--mode', 'replica', ...following(first))
+  const third = await start('third', '--mode', 'replica', ...following(first))
+  await ask(first, TABLES)
+  await untilAnswer(first, VOTERS, [[3]])
+  expect((await distribute(first)).code).toBe(0)
+  await ask(first, 'update large set n = 1 where id in (1, 2000)')
+  await Promise.all([first, second, third].map((node) => node.stop()))
+  await using db = await Database.open(Config.default().path(second.folder).database('postgres'))
+  for (const text of ['select sum(n) from large', 'select n from large where id = 1'])
+    await expect(db.query(text)).rejects.toMatchObject({ code: '57P03' })
 })
 
 test('a table that is dropped meanwhile is passed over', { timeout: LIMIT_MS }, async () => {

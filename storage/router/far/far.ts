@@ -374,17 +374,21 @@ class FarEngine implements Engine, ScanHost {
     throw new KvError({ kind: 'out-of-reach', range: route.id }, `range ${route.id} cannot be read: ${why}`)
   }
 
-  /** Without routes this node does not coordinate, or the store has no cuts: it must not pass a part off as the whole. */
+  /**
+   * Without routes this node does not coordinate, or the store has no cuts: it must not pass a part off as the whole. A follower that
+   * holds every range has no whole either. Its snapshots are of the system range's last commit, and older than what the tables keep.
+   */
   checkRouted({ from, to }: KeySpan): void {
     if (this.whereabouts.hasRoutes || from >= TABLES.to || to <= TABLES.from) return
     const stamp = readStamp(this.local)
     if (stamp === this.#wholeAt) return
-    const placed = readDirectory(this.local).ranges.find(({ placement }) => placement !== undefined)
-    if (placed === undefined) this.#wholeAt = stamp
+    const { ranges } = readDirectory(this.local)
+    const unknown = this.whereabouts.isFollower ? ranges[1] : ranges.find(({ placement }) => placement !== undefined)
+    if (unknown === undefined) this.#wholeAt = stamp
     else
       throw new KvError(
-        { kind: 'out-of-reach', range: placed.id },
-        `range ${placed.id} cannot be read: this node holds a part of its cluster's rows, and does not coordinate it`,
+        { kind: 'out-of-reach', range: unknown.id },
+        `range ${unknown.id} cannot be read: this node does not coordinate its cluster. Ask a running node, or make a whole store by alopex-cluster recover`,
       )
   }
 
