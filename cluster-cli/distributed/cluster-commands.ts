@@ -320,7 +320,7 @@ async function anyNode(place: Place, database: string | undefined): Promise<pg.C
     return await firstAnswering([named])
   }
   const noneRuns = new Error(`no node of the cluster runs: alopex-cluster start --data ${place.data ?? FOLDER}`)
-  const nodes = cluster.nodes.map((node) => ({ ...as, ...cluster.addressOf(node) }))
+  const nodes = cluster.nodes.map((node) => ({ ...as, ...cluster.candidateOf(node) }))
   return await firstAnswering(nodes, noneRuns)
 }
 

@@ -27,7 +27,7 @@ import { freePortFrom } from '../free-port.ts'
 import { connected, replicationStatus } from '../replication/replication.ts'
 import { inTurn, withoutLinks } from '../turns.ts'
 import { inNewFolder } from './new-folder.ts'
-import { firstAnswering } from './reach.ts'
+import { type Candidate, firstAnswering } from './reach.ts'
 
 const SERVER = fileURLToPath(new URL('../../server/bin/alopex-server.js', import.meta.url))
 const HOST = '127.0.0.1'
@@ -143,6 +143,21 @@ export class LocalCluster {
 
   addressOf({ port }: LocalNode): { readonly host: string; readonly port: number } {
     return { host: HOST, port }
+  }
+
+  /** Where it was not started from here, or has ended, another server may have its port. */
+  candidateOf(node: LocalNode): Candidate {
+    return { ...this.addressOf(node), cluster: this.pidOf(node) === undefined ? this.#id : undefined }
+  }
+
+  /** Undefined: its stores are gone, or another user's. */
+  get #id(): string | undefined {
+    try {
+      return this.nodes.map(({ name }) => readIdentity(join(this.folder, name))?.cluster).find(Boolean)
+    } catch (error) {
+      if ((error as NodeJS.ErrnoException).code === 'EACCES') return undefined
+      throw error
+    }
   }
 
   /** Starts the nodes that do not run, and resolves when all serve. Those that the cluster has `removed` meanwhile are forgotten. */

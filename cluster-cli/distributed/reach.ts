@@ -11,22 +11,32 @@ const PATIENCES_MS = [2000, 8000, 30_000]
 const TRIES = 5
 const AGAIN_MS = 500
 
+/** With `cluster`, whoever has that address counts only as a node of the cluster with this id. */
+export type Candidate = pg.ClientConfig & { readonly cluster?: string | undefined }
+
 /** Gives the first of them that answers. `noneRuns` is thrown in place of the last refused connection. */
 export async function firstAnswering(
-  nodes: readonly pg.ClientConfig[],
+  nodes: readonly Candidate[],
   noneRuns?: Error,
   patiencesMs: readonly number[] = PATIENCES_MS,
 ): Promise<pg.ClientConfig> {
   let failure: unknown = noneRuns
   let asked = nodes
   for (const patienceMs of patiencesMs) {
-    const silent: pg.ClientConfig[] = []
+    const silent: Candidate[] = []
     for (const node of asked) {
       try {
         const hasty = { ...node, connectionTimeoutMillis: patienceMs, query_timeout: patienceMs }
         // One that is cut off from the others lets clients in, and refuses their queries.
-        await connected(hasty, async (client) => nodes.length > 1 && (await client.query('select')))
-        return node
+        const isMeant = await connected(hasty, async (client) => {
+          if (nodes.length > 1) await client.query('select')
+          return node.cluster === undefined || node.cluster === (await clusterOf(client))
+        })
+        if (isMeant) return node
+        if (failure === noneRuns)
+          failure = new Error(
+            `${node.host}:${node.port} is another server than this cluster's node, which does not run`,
+          )
       } catch (error) {
         const { code, message } = error as { code?: string; message: string }
         if (message === 'timeout expired' || message === 'Query read timeout') silent.push(node)
@@ -41,6 +51,12 @@ export async function firstAnswering(
   if (failure instanceof pg.DatabaseError) throw failure
   const addresses = asked.map((node) => new pg.Client(node)).map(({ host, port }) => `${host}:${port}`)
   throw new Error(`no answer from ${addresses.join(', ')}: frozen, or cut off?`)
+}
+
+async function clusterOf(client: pg.Client): Promise<string | undefined> {
+  const known = await client.query("select where pg_catalog.to_regclass('pg_catalog.alopex_replication') is not null")
+  if (known.rowCount === 0) return undefined
+  return (await client.query<{ cluster: string }>('select cluster from pg_catalog.alopex_replication')).rows[0]?.cluster
 }
 
 /** For work that may be done twice. */
