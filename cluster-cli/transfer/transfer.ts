@@ -27,6 +27,7 @@ interface Importing extends Server, TextOptions {
 }
 
 const DATABASE = 'alopex'
+const OF_TEXT_ALONE = ['encoding', 'separator', 'decimal', 'header'] as const
 const counted = (count: number, what: string): string => `${count} ${what}${count === 1 ? '' : 's'}`
 
 export function addTransfer(
@@ -125,11 +126,15 @@ export function addTransfer(
         await importText(from, where, options)
         return
       }
+      const { table, dates, append } = options
+      for (const name of OF_TEXT_ALONE)
+        if (options[name] !== undefined)
+          process.stderr.write(`warning: --${name} is for a single file of text, and has no effect here\n`)
       const { importInto, importTables, progress } = await load()
       const { tables, rows, warnings } = await importInto(where, (client) =>
         importTables(
           client,
-          { from, append: options.append === true, ...(options.table !== undefined && { table: options.table }) },
+          { from, append: append === true, ...(table !== undefined && { table }), ...(dates && { dates }) },
           progress,
         ),
       )

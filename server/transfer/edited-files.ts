@@ -1,9 +1,14 @@
 /** People edit what an export wrote, and its description stays as it was. So a file's own columns are compared with that. */
+import { readdir } from 'node:fs/promises'
+import { join } from 'node:path'
+import type pg from 'pg'
 import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { RecordReader } from './delimited/records.ts'
 import { headOf } from './file-bytes.ts'
-import type { FormatName } from './formats.ts'
+import { type FormatName, formatOf } from './formats.ts'
+import { typedColumns } from './json-columns.ts'
 import { keyNamesOf } from './json-keys.ts'
+import type { Table } from './schema.ts'
 
 /** Enough for 1,600 names of nothing but quotes. */
 const HEADER_BYTES = 256 << 10
@@ -45,4 +50,36 @@ async function byHeader(file: string, exported: readonly string[]): Promise<Comp
     return { columns: names, warnings: [] }
   const warning = `${file} has changed: its first line was skipped as the header, and cells went by their order into ${JSON.stringify(exported)}`
   return { columns: exported, warnings: [warning] }
+}
+
+/** An export writes the year first, with all its digits. */
+const YEAR_NOT_FIRST = /^\s*\d{1,2}[./-]\d{1,2}[./-]\d{2}/
+
+/** Of a CSV file that has been loaded. A spreadsheet spells all dates anew, so the first rows tell. */
+export async function doubtsAboutDates(client: pg.ClientBase, table: Table, file: string): Promise<string[]> {
+  const head = new TextDecoder().decode(await headOf(file, HEADER_BYTES))
+  const [, ...rows] = new RecordReader(',').push(`${head}\n`)
+  const examples = table.columns.map(
+    (_, i) => rows.find(({ fields }) => YEAR_NOT_FIRST.test(fields[i] ?? ''))?.fields[i],
+  )
+  if (examples.every((example) => example === undefined)) return []
+  const doubts: string[] = []
+  for (const { name, isTime } of await typedColumns(client, table)) {
+    const example = examples[table.columns.indexOf(name)]
+    if (!isTime || example === undefined) continue
+    const text = "SELECT split_part(current_setting('DateStyle'), ' ', 2) AS order"
+    const { order } = (await client.query<{ order: string }>(text)).rows[0]!
+    doubts.push(
+      `${file} has changed: dates such as ${JSON.stringify(example)} in ${name} were read as ${order}, by the database's DateStyle. If that is wrong, import again with --dates`,
+    )
+  }
+  return doubts
+}
+
+/** `files`: those that the export wrote. */
+export async function addedFiles(folder: string, files: readonly string[]): Promise<string[]> {
+  const known = new Set(files)
+  return (await readdir(folder))
+    .filter((name) => !name.startsWith('.') && formatOf(name) !== undefined && !known.has(join(folder, name)))
+    .map((name) => `${join(folder, name)} is no part of the export, and was left out: import it by itself`)
 }

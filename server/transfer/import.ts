@@ -10,7 +10,7 @@ import { ConfigError } from '../config/config.ts'
 import { bareTarget, pathWarnings, targetCalled } from './bare-names.ts'
 import { copyIn } from './copy-streams.ts'
 import { withEarlyRelations } from './early.ts'
-import { comparedWithExport } from './edited-files.ts'
+import { addedFiles, comparedWithExport, doubtsAboutDates } from './edited-files.ts'
 import { type FolderSchema, keysOf, SCHEMA_FILE } from './export.ts'
 import { prepareExtensions } from './extensions.ts'
 import { bytesOf, isPacked, unpackedName } from './file-bytes.ts'
@@ -33,6 +33,8 @@ export interface ImportOptions {
   readonly append?: boolean
   /** Of a file: the table that it goes into. Of a folder: the one that is wanted. */
   readonly table?: string
+  /** How 01/02/26 is read; without it, by the database's DateStyle. */
+  readonly dates?: 'dmy' | 'mdy' | 'ymd'
 }
 export interface Imported {
   readonly tables: number
@@ -56,6 +58,7 @@ export async function importTables(
   } = (await stat(from)).isDirectory()
     ? await asEdited(client, await chosenOf(client, await ofFolder(from), options), options)
     : await ofFile(client, from, options)
+  if (options.dates !== undefined) await client.query("SELECT set_config('DateStyle', $1, true)", [options.dates])
   const loadAll = async (): Promise<number[]> => {
     const counts: number[] = []
     for (const i of options.append === true ? await parentsFirst(client, schema.tables) : schema.tables.keys())
@@ -73,6 +76,9 @@ export async function importTables(
     return written === counts[i] ? [] : `${file} has changed: rows exported ${written}, imported ${counts[i]}`
   })
   const doubts = keys.length === 0 ? [] : await doubtsAbout(client, schema.tables[0]!, keys)
+  for (const [i, file] of files.entries())
+    if (options.dates === undefined && formatRead(file) === 'csv')
+      doubts.push(...(await doubtsAboutDates(client, schema.tables[i]!, file)))
   const warnings = [...notes, ...changed, ...remarks, ...doubts]
   const rows = counts.reduce((sum, count) => sum + count, 0)
   return { tables: schema.tables.length, rows, ...(warnings.length > 0 && { warnings }) }
@@ -175,7 +181,7 @@ async function ofFolder(folder: string): Promise<Source> {
       throw new ConfigError(`${path} names no file of this folder for the table ${of}.${name}`)
     return join(folder, file)
   })
-  return { schema, files }
+  return { schema, files, remarks: await addedFiles(folder, files) }
 }
 
 async function chosenOf(

@@ -14,6 +14,8 @@ export interface TypedColumn {
   /** Booleans, dates, enums, numbers and strings always survive. */
   readonly isScalar: boolean
   readonly isHstore: boolean
+  /** A date, time or timestamp. */
+  readonly isTime: boolean
   readonly isNotNull: boolean
   /** An expression; of an identity too. */
   readonly default: string | null
@@ -34,7 +36,8 @@ export async function typedColumns(
 ): Promise<TypedColumn[]> {
   const { rows } = await client.query<TypedColumn>(
     `SELECT attname AS name, format_type(atttypid, atttypmod) AS type, format_type(atttypid, -1) AS "bareType",
-       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typname = 'hstore' AND typtype = 'b' AS "isHstore", attnotnull AS "isNotNull",
+       typcategory IN ('B', 'D', 'E', 'N', 'S') AS "isScalar", typcategory = 'D' AS "isTime",
+       typname = 'hstore' AND typtype = 'b' AS "isHstore", attnotnull AS "isNotNull",
        CASE WHEN attidentity = '' THEN pg_get_expr(adbin, adrelid)
          ELSE format('nextval(%L)', pg_get_serial_sequence(attrelid::regclass::text, attname)) END AS default
      FROM pg_attribute JOIN pg_type t ON t.oid = atttypid LEFT JOIN pg_attrdef ON adrelid = attrelid AND adnum = attnum

@@ -37,3 +37,24 @@ test.each([
     expect(rows.map(({ people }) => people)).toEqual(['(Ann,Lee,)', appended])
   })
 })
+
+test('dates that a spreadsheet has spelled anew go by --dates, or are named', { timeout: 60_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-edited-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const from = join(folder, 'export.csv')
+  await withClient({ folder: ':memory:', database: 'alopex' }, async (client) => {
+    await client.query(`CREATE TABLE public.days AS SELECT '03/02/2024' AS note, date '2024-02-03' AS day;
+      CREATE TABLE public.other (n int)`)
+    await exportTables(client, { to: from }, QUIET)
+    const imported = async (options: object = {}) => {
+      await client.query('DROP TABLE public.days, public.other')
+      const { warnings = [] } = await importTables(client, { from, ...options }, QUIET)
+      return [(await client.query('SELECT day::text FROM public.days')).rows[0].day, ...warnings]
+    }
+    expect(await imported()).toEqual(['2024-02-03'])
+    writeFileSync(join(from, 'days.csv'), 'day,note\r\n03/02/2024,03/02/2024\r\n')
+    expect(await imported()).toEqual(['2024-03-02', expect.stringContaining('in day were read as MDY')])
+    writeFileSync(join(from, 'added.csv'), 'n\n1\n')
+    expect(await imported({ dates: 'dmy' })).toEqual(['2024-02-03', expect.stringContaining('added.csv is no part')])
+  })
+})
