@@ -44,7 +44,9 @@ function requireUse(name: string, event: TriggerEvent, operations: readonly Occa
 function suppressRedundant(session: Backend, event: TriggerEvent): Row | undefined {
   requireUse('suppress_redundant_updates_trigger', event, ['update'], 'must be called on update')
   const columns = liveColumns(session, event)
-  const isSame = columns.every(({ type }, i) => {
+  const isSame = columns.every(({ type, generated }, i) => {
+    // It is computed after the triggers.
+    if (generated !== undefined) return true
     const [before, now] = [event.old![i]!, event.new![i]!]
     if (before === null || now === null) return before === now
     const image = (value: Value) => imageOf(value, session.context.type(type))

@@ -87,3 +87,8 @@ set extra_float_digits = 0;
 update slightly set f = f + 2e-17;
 update slightly set j = '{"a":1}', n = 1.0;
 update slightly set n = 1.00;
+create table doubled (id int primary key, v int, g int generated always as (v * 2) stored);
+insert into doubled values (1, 1);
+create trigger quiet before update on doubled for each row execute function suppress_redundant_updates_trigger();
+update doubled set v = 1 returning *;
+update doubled set v = 2 returning *;
