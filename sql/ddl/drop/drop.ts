@@ -71,19 +71,6 @@ export const dropAll = (ddl: Ddl, targets: readonly ObjectAddress[]): Promise<vo
 export const drop = (ddl: Ddl, targets: readonly ObjectAddress[], cascade: boolean): Promise<void> =>
   perform(ddl, targets, cascade, false)
 
-/** As `drop`, but the columns themselves stay for now, and so do defaults, generated columns and sequences. */
-export async function dropUsesOfColumns(ddl: Ddl, columns: readonly ObjectAddress[], cascade: boolean): Promise<void> {
-  const list = dropList(ddl, dependencyGraph(ddl), columns)
-  reportDrop(ddl, list, columns, cascade)
-  const stays = ({ classOid, object, sub }: ObjectAddress): boolean =>
-    classOid === CLASS.attrdef ||
-    (classOid === CLASS.relation && (sub > 0 || ddl.editor.relation(object)?.kind === 'S'))
-  await dropAll(
-    ddl,
-    list.map(({ address }) => address).filter((address) => !stays(address)),
-  )
-}
-
 /** `locked`: the relations that need no further lock. */
 async function perform(
   ddl: Ddl,

@@ -14,7 +14,7 @@ import type { Row, Value } from '../../types/value.ts'
 import { withColumn } from '../alter-target.ts'
 import { CLASS, current, type Ddl, notice, update } from '../context.ts'
 import type { ObjectAddress } from '../drop/depend.ts'
-import { drop, dropUsesOfColumns } from '../drop/drop.ts'
+import { drop } from '../drop/drop.ts'
 import { REWRITTEN, tableRewritten } from '../events/event-firing.ts'
 import { findColumn } from '../indexes/index-make.ts'
 import { followRowShapes, refillOverRows } from '../types/row-shapes.ts'
@@ -160,24 +160,6 @@ export async function dropColumn(ddl: Ddl, table: RelationRow, command: AlterTab
   }
   // All at once: the children's defaults depend on a sequence that goes with the parent's column.
   await drop(ddl, await goingWith(ddl, table, column, only), command.behavior === 'DROP_CASCADE')
-}
-
-/** Of one that goes only after USING has read it: its keys, checks and views must not be held against the new values. */
-export async function releaseColumn(
-  ddl: Ddl,
-  table: RelationRow,
-  command: AlterTableCmd,
-  only: boolean,
-): Promise<void> {
-  const going: ObjectAddress[] = []
-  for (const tables = [table]; tables.length > 0;) {
-    const each = tables.pop()!
-    const column = findColumn(each, command.name!)
-    if (column === undefined || (each !== table && afterParentsDrop(column, only) !== undefined)) continue
-    going.push({ classOid: CLASS.relation, object: each.oid, sub: column.number })
-    for (const { oid } of await childrenOf(ddl, each, 'access-exclusive', anyChild)) tables.push(current(ddl, oid))
-  }
-  await dropUsesOfColumns(ddl, going, command.behavior === 'DROP_CASCADE')
 }
 
 /** The column, and those below that have no other reason to be. The others count one parent less. */

@@ -33,7 +33,7 @@ import { changeOwner } from '../owner.ts'
 import { sequenceOptions } from '../sequence-options.ts'
 import { changeSequence } from '../sequences.ts'
 import { withSwitchedRule } from '../views/rules.ts'
-import { addColumn, type ColumnConstraint, dropColumn, releaseColumn } from './alter-column.ts'
+import { addColumn, type ColumnConstraint, dropColumn } from './alter-column.ts'
 import {
   addConstraintToAll,
   afterParentsDrop,
@@ -149,9 +149,6 @@ export function registerAlterTable(): void {
       const waiting: ColumnConstraint[] = []
       for (const { command, at } of ordered) {
         await addWaiting(ddl, row.oid, waiting, at)
-        if (command === types[0])
-          for (const each of commands)
-            if (dropsWhatIsRead(each, types)) await releaseColumn(ddl, current(ddl, row.oid), each, isOnly(node))
         for (const { oid } of ofColumns.includes(command) ? [row, ...typed] : [row]) {
           if (command.subtype === 'AT_AddColumn') waiting.push(...(await addChecked(ddl, oid, command, isOnly(node))))
           else if (!types.includes(command)) await runOnAll(ddl, oid, command, node, true)
