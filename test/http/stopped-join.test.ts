@@ -1,7 +1,7 @@
 /** A server that is stopped while it joins a silent primary, over TLS, ends in order, and can be started again. */
 import { watch } from 'node:fs'
 import { expect, test } from 'vitest'
-import { UNFINISHED } from '../../server/cluster/store/pieces.ts'
+import { UNFINISHED } from '../../server/store-files.ts'
 import { LIMIT_MS, nodeStarter } from '../support/cluster.ts'
 import { http, sql } from '../support/doors.ts'
 import type { TestServer } from '../support/server.ts'

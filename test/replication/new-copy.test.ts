@@ -4,7 +4,8 @@ import { existsSync, linkSync, mkdirSync, mkdtempSync, readdirSync, readFileSync
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { FolderTaker, storeFiles } from '../../server/cluster/store/pieces.ts'
+import { FolderTaker } from '../../server/cluster/store/pieces.ts'
+import { storeFiles } from '../../server/store-files.ts'
 import { ask, following, LIMIT_MS, nodeStarter, untilAnswer } from '../support/cluster.ts'
 
 const OTHERS = ['alopex.toml', 'server.key', 'server.log', 'backup/1', 'incoming/a.csv', 'lost+found/#12']

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, test } from 'vitest'
 import { VERSION } from '../../replication/transport/version.ts'
 import { checkFree, reservePort } from '../../server/cluster/members/port.ts'
-import { ASIDE } from '../../server/cluster/store/pieces.ts'
+import { ASIDE } from '../../server/store-files.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, primaryOf, until, untilAnswer } from '../support/cluster.ts'
 import { freePort } from '../support/server.ts'
 

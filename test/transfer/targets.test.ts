@@ -60,7 +60,7 @@ test("a store's own file is not written over, and others may lie beside it", { t
   await withClient({ folder, database: 'alopex' }, async (client) => {
     await client.query('CREATE TABLE public.t AS SELECT 1 AS n')
     symlinkSync('CURRENT', join(folder, 'link.csv'))
-    for (const name of ['CURRENT', 'link.csv', 'node.json'])
+    for (const name of ['CURRENT', 'link.csv', 'node.json', 'alopex.auto.toml'])
       await expect(exportTables(client, { to: join(folder, name) }, QUIET)).rejects.toThrow("the store's own")
     await exportTables(client, { to: join(folder, 't.csv') }, QUIET)
   })

@@ -7,8 +7,9 @@ import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { fileErrorWords } from '../../../sql/types/file-error.ts'
+import { isOfStore, SETTINGS } from '../../store-files.ts'
 import { INCOMING } from '../store/copy.ts'
-import { FolderTaker, isOfStore, type Piece, SETTINGS, type StoreFile, type Wanted } from '../store/pieces.ts'
+import { FolderTaker, type Piece, type StoreFile, type Wanted } from '../store/pieces.ts'
 
 export interface Progress {
   readonly transfer: string

@@ -7,7 +7,7 @@ import { closeSync, futimesSync, openSync, readFileSync, rmSync, statSync, write
 import { join } from 'node:path'
 import { StoreLockedError } from '../../config/config.ts'
 import { isAnotherProcess } from '../../listening/processes.ts'
-import { CLAIM } from './pieces.ts'
+import { CLAIM } from '../../store-files.ts'
 
 const TOUCH_MS = 1000
 /** Less than a server waits for a folder. */

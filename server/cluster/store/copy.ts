@@ -25,6 +25,7 @@ import { BUNDLE, Bundle } from '../../pgwire/bundle.ts'
 import { cancelRequest } from '../../pgwire/startup-packet.ts'
 import type { TlsFiles } from '../../pgwire/tls-channel.ts'
 import { pumpIsBuilt } from '../../socket-pump.ts'
+import { isOfStore, SETTINGS, storeFiles, UNFINISHED } from '../../store-files.ts'
 import { addressOf } from '../members/contact.ts'
 import {
   CLIENT_DATABASE,
@@ -37,7 +38,7 @@ import {
 } from '../members/entrance.ts'
 import { type Identity, readIdentity, writeIdentity } from '../members/identity.ts'
 import { whileClaimed } from './claim.ts'
-import { FolderTaker, giveStore, isOfStore, SETTINGS, storeFiles, UNFINISHED } from './pieces.ts'
+import { FolderTaker, giveStore } from './pieces.ts'
 import { sqlPortAt } from './seed.ts'
 
 export interface Address {

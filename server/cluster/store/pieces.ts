@@ -8,31 +8,13 @@
  */
 import { createHash } from 'node:crypto'
 import { constants, existsSync } from 'node:fs'
-import { type FileHandle, lstat, open, readdir, rm } from 'node:fs/promises'
+import { type FileHandle, lstat, open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type pg from 'pg'
 import { sqlError } from '../../../sql/types/error.ts'
-import { isMadeByStore } from '../../store-files.ts'
+import { isOfStore, storeFiles } from '../../store-files.ts'
 
 export const PIECE_BYTES = 4 << 20
-
-/** There while a folder is being copied anew: what is in it is not whole. While the old store is being set aside, it says where. */
-export const UNFINISHED = 'unfinished-copy'
-/** Before a time: a store whose last commits the others have not. */
-export const ASIDE = 'replaced-'
-export const SETTINGS = 'alopex.auto.toml'
-/** Says which process has the folder while the store is closed for a copy (claim.ts). */
-export const CLAIM = 'claimed-by'
-/** Where other processes ask for the store (server/listening/visitors.ts). */
-export const VISITORS = 'visitors'
-/** Of the node, not of its store. */
-const STAYS: ReadonlySet<string> = new Set(['node.json', UNFINISHED, SETTINGS, CLAIM, VISITORS])
-
-/** Of a file that arrives. */
-export const isOfStore = (name: string): boolean => !STAYS.has(name) && !name.startsWith(ASIDE)
-/** What has to make way for another store. */
-export const storeFiles = async (folder: string): Promise<readonly string[]> =>
-  (await readdir(folder)).filter(isMadeByStore)
 
 export interface StoreFile {
   readonly name: string
