@@ -16,8 +16,9 @@ delete process.env.NODE_EXTRA_CA_CERTS
 const ALL = ['test/**/*.test.ts']
 /** With these, modules are replaced for each file, or a cluster is shared. */
 const isVaried = process.env.ALOPEX_TEST_RANGE_ROWS !== undefined || process.env.TEST_NODES !== undefined
-/** Whoever names files or folders gets all of their tests. */
-const isWhole = isLong || parseCLI(['vitest', ...process.argv.slice(2)]).filter.length > 0
+const { filter, options } = parseCLI(['vitest', ...process.argv.slice(2)])
+/** Whoever names files, folders or tests gets all of them. */
+const isWhole = isLong || filter.length > 0 || options.testNamePattern !== undefined
 const sharing = sharingFiles()
 const projects = [
   { extends: true, test: { name: 'apart', include: ALL, exclude: sharing } },

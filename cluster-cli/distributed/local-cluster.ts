@@ -150,10 +150,10 @@ export class LocalCluster {
     return { ...this.addressOf(node), cluster: this.pidOf(node) === undefined ? this.#id : undefined }
   }
 
-  /** Undefined: its stores are gone, or another user's. */
+  /** Empty, and so no server's, where its stores are gone. Undefined: they are another user's. */
   get #id(): string | undefined {
     try {
-      return this.nodes.map(({ name }) => readIdentity(join(this.folder, name))?.cluster).find(Boolean)
+      return this.nodes.map(({ name }) => readIdentity(join(this.folder, name))?.cluster).find(Boolean) ?? ''
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EACCES') return undefined
       throw error

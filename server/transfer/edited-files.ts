@@ -5,7 +5,7 @@ import type pg from 'pg'
 import { describeParquet } from '../../sql/transfer/parquet/describe.ts'
 import { RecordReader } from './delimited/records.ts'
 import { headOf } from './file-bytes.ts'
-import { type FormatName, formatOf } from './formats.ts'
+import type { FormatName } from './formats.ts'
 import { typedColumns } from './json-columns.ts'
 import { keyNamesOf } from './json-keys.ts'
 import type { Table } from './schema.ts'
@@ -57,7 +57,8 @@ const YEAR_NOT_FIRST = /^\s*\d{1,2}[./-]\d{1,2}[./-]\d{2}/
 
 /** Of a CSV file that has been loaded. A spreadsheet spells all dates anew, so the first rows tell. */
 export async function doubtsAboutDates(client: pg.ClientBase, table: Table, file: string): Promise<string[]> {
-  const head = new TextDecoder().decode(await headOf(file, HEADER_BYTES))
+  // The reader refuses a backslash before a quote, where COPY takes it as it is.
+  const head = new TextDecoder().decode(await headOf(file, HEADER_BYTES)).replaceAll('\\"', '_"')
   const [, ...rows] = new RecordReader(',').push(`${head}\n`)
   const examples = table.columns.map(
     (_, i) => rows.find(({ fields }) => YEAR_NOT_FIRST.test(fields[i] ?? ''))?.fields[i],
@@ -70,16 +71,18 @@ export async function doubtsAboutDates(client: pg.ClientBase, table: Table, file
     const text = "SELECT split_part(current_setting('DateStyle'), ' ', 2) AS order"
     const { order } = (await client.query<{ order: string }>(text)).rows[0]!
     doubts.push(
-      `${file} has changed: dates such as ${JSON.stringify(example)} in ${name} were read as ${order}, by the database's DateStyle. If that is wrong, import again with --dates`,
+      `${file} has changed: dates such as ${JSON.stringify(example)} in ${name} were read as ${order}, by the database's DateStyle. If that is wrong, say --dates to alopex-cli import`,
     )
   }
   return doubts
 }
 
+const TABLE_FILE = /\.(?:csv|tsv|tab|json|jsonl|ndjson|parquet)(?:\.gz)?$/i
+
 /** `files`: those that the export wrote. */
 export async function addedFiles(folder: string, files: readonly string[]): Promise<string[]> {
   const known = new Set(files)
   return (await readdir(folder))
-    .filter((name) => !name.startsWith('.') && formatOf(name) !== undefined && !known.has(join(folder, name)))
+    .filter((name) => !name.startsWith('.') && TABLE_FILE.test(name) && !known.has(join(folder, name)))
     .map((name) => `${join(folder, name)} is no part of the export, and was left out: import it by itself`)
 }

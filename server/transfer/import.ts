@@ -181,7 +181,7 @@ async function ofFolder(folder: string): Promise<Source> {
       throw new ConfigError(`${path} names no file of this folder for the table ${of}.${name}`)
     return join(folder, file)
   })
-  return { schema, files, remarks: await addedFiles(folder, files) }
+  return { schema, files, remarks: await addedFiles(folder, [path, ...files]) }
 }
 
 async function chosenOf(

@@ -44,6 +44,8 @@ test("another server on a node's port is not taken for it", { timeout: LIMIT_MS 
     writeFileSync(join(folder, 'cluster.json'), JSON.stringify({ nodes: [{ name: 'node1', port, clusterPort: 0 }] }))
     answers.push(await program(process.execPath, [COMMAND, 'status', '--data', folder]))
   }
+  writeFileSync(join(folder, 'cluster.json'), JSON.stringify({ nodes: [{ name: 'unmounted', port: servers[1].port }] }))
+  answers.push(await program(process.execPath, [COMMAND, 'status', '--data', folder]))
   const refused = { code: 1, err: expect.stringContaining('is another server') }
-  expect(answers).toMatchObject([{ code: 0 }, refused, refused])
+  expect(answers).toMatchObject([{ code: 0 }, refused, refused, refused])
 })

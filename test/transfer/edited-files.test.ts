@@ -52,7 +52,7 @@ test('dates that a spreadsheet has spelled anew go by --dates, or are named', { 
       return [(await client.query('SELECT day::text FROM public.days')).rows[0].day, ...warnings]
     }
     expect(await imported()).toEqual(['2024-02-03'])
-    writeFileSync(join(from, 'days.csv'), 'day,note\r\n03/02/2024,03/02/2024\r\n')
+    writeFileSync(join(from, 'days.csv'), 'day,note\r\n03/02/2024,"C:\\"x\r\n')
     expect(await imported()).toEqual(['2024-03-02', expect.stringContaining('in day were read as MDY')])
     writeFileSync(join(from, 'added.csv'), 'n\n1\n')
     expect(await imported({ dates: 'dmy' })).toEqual(['2024-02-03', expect.stringContaining('added.csv is no part')])
