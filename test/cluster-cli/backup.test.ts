@@ -100,7 +100,7 @@ test('a backup while others write holds all that was acknowledged before it, and
   ).toEqual([])
 })
 
-test('the second backup copies what is new; older ones go with --keep', { tags: 'slow' }, async () => {
+test('the second backup copies what is new; older ones go with --keep', async () => {
   await backup()
   await client.query("insert into t values (-1, 'new')")
   const ran = await backup('--keep', '1')

@@ -68,7 +68,7 @@ describe.runIf(postgresBin()).each(['alopex', 'postgres'])('from %s', (kind) => 
     expect(await dump(target, 'imported')).toBe(await dump(source, 'alopex'))
   })
 
-  test('what the target has made for the schema stays as it is', { tags: 'slow' }, async () => {
+  test('what the target has made for the schema stays as it is', async () => {
     await execute(target, 'postgres', 'create database ready')
     const own = "create collation loose (locale = 'C'); create text search configuration bare_french (copy = simple)"
     await execute(target, 'ready', own)
