@@ -7,7 +7,9 @@
 
 import { execFileSync, spawn } from 'node:child_process'
 import {
+  accessSync,
   closeSync,
+  constants,
   existsSync,
   openSync,
   readdirSync,
@@ -153,7 +155,10 @@ export class LocalCluster {
   /** Empty, and so no server's, where its stores are gone. Undefined: they are another user's. */
   get #id(): string | undefined {
     try {
-      return this.nodes.map(({ name }) => readIdentity(join(this.folder, name))?.cluster).find(Boolean) ?? ''
+      const stores = this.nodes.map(({ name }) => join(this.folder, name)).filter(existsSync)
+      // One that may not be entered would look empty.
+      for (const store of stores) accessSync(store, constants.X_OK)
+      return stores.map((store) => readIdentity(store)?.cluster).find(Boolean) ?? ''
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code === 'EACCES') return undefined
       throw error
