@@ -2,7 +2,7 @@
 import pg from 'pg'
 import { tlsOf } from '../../server/foreign-link.ts'
 import { SETTINGS } from '../../server/transfer/changes/change.ts'
-import { watchForSilence } from '../../server/transfer/changes/silence.ts'
+import { warnerOfLocks, watchForSilence } from '../../server/transfer/changes/silence.ts'
 import { connectionOptions } from '../../sql/foreign/connection-string.ts'
 import { MOVED_TO, MOVER } from '../../sql/session/settings/cluster.ts'
 import { opened } from '../replication/replication.ts'
@@ -52,7 +52,7 @@ export class Connections {
     await client.query(SETTINGS)
     await client.query(AS_SUPERUSER)
     const { replication: _, ...ordinary } = named
-    await watchForSilence(client, () => opened(ordinary))
+    await watchForSilence(client, () => opened(ordinary), { onLocked: warnerOfLocks(config) })
     return client
   }
 

@@ -101,6 +101,24 @@ test('a command warns of a silent connection, and still takes its answer', PATIE
   expect((await answer).rowCount).toBe(1)
 })
 
+test('a command names the session behind whose lock it waits', PATIENT, async () => {
+  await make('locked')
+  const [holder, client] = [await connectTo(at('locked')), await connectTo(at('locked'))]
+  const { pid } = (await holder.query('select pg_backend_pid() as pid')).rows[0]
+  await holder.query('begin; lock table t')
+  await warnOfSilence(client, at('locked'), 50)
+  const written = vi.spyOn(process.stderr, 'write').mockReturnValue(true)
+  onTestFinished(() => written.mockRestore())
+  const answer = client.query('table t')
+  await until(async () => written.mock.calls.length > 0)
+  await holder.query('select pg_sleep(0.3); commit')
+  expect((await answer).rows).toEqual([{ n: 1 }])
+  expect(written.mock.calls).toEqual([
+    [`warning: waiting for a lock at 127.0.0.1:${server.port}, behind the session with pid ${pid}\n`],
+  ])
+  await Promise.all([holder.end(), client.end()])
+})
+
 test('Ctrl+C leaves nothing of an export', PATIENT, async () => {
   await make('exported')
   const folder = temporaryFolder()

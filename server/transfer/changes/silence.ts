@@ -22,18 +22,20 @@ interface Watching {
   readonly mustAnswer?: boolean
   /** Called once, in place of ending the connection. */
   readonly onSilence?: (socket: Socket) => void
+  /** Called at each look that finds the session behind the locks of others. */
+  readonly onLocked?: (pids: readonly number[]) => void
 }
 
 /** For as long as `client` lives; what it waits for then fails with ETIMEDOUT. `connect` gives up by itself in time. */
 export async function watchForSilence(
   client: pg.Client,
   connect: () => Promise<pg.Client>,
-  { lookMs = LOOK_MS, mustAnswer = false, onSilence = giveUp }: Watching = {},
+  { lookMs = LOOK_MS, mustAnswer = false, onSilence = giveUp, onLocked }: Watching = {},
 ): Promise<void> {
   const { rows } = await client.query<{ pid: number }>('SELECT pg_catalog.pg_backend_pid() AS pid')
   const ofFailure = (error: unknown): SessionState =>
     !mustAnswer || error instanceof pg.DatabaseError ? 'working' : 'gone'
-  void watch(client, () => stateOf(connect, Number(rows[0]!.pid)).catch(ofFailure), lookMs, onSilence)
+  void watch(client, () => stateOf(connect, Number(rows[0]!.pid), onLocked).catch(ofFailure), lookMs, onSilence)
 }
 
 /**
@@ -44,7 +46,20 @@ export function warnOfSilence(client: pg.Client, config: pg.ClientConfig, lookMs
   const connect = () => connectTo({ ...config, database: client.database, connectionTimeoutMillis: LOOK_MS })
   const warning =
     'warning: no answer comes, and the server shows no work for this command: the connection may be lost. Still waiting; Ctrl+C ends it\n'
-  return watchForSilence(client, connect, { lookMs, mustAnswer: true, onSilence: () => process.stderr.write(warning) })
+  const onSilence = () => process.stderr.write(warning)
+  return watchForSilence(client, connect, { lookMs, mustAnswer: true, onSilence, onLocked: warnerOfLocks(config) })
+}
+
+/** An `onLocked` for a command. It names each session once. */
+export function warnerOfLocks({ host, port }: pg.ClientConfig): (pids: readonly number[]) => void {
+  const named = new Set<number>()
+  return (pids) => {
+    if (pids.every((pid) => named.has(pid))) return
+    for (const pid of pids) named.add(pid)
+    // pg_blocking_pids says 0 for those.
+    const holders = pids.map((pid) => (pid === 0 ? 'a prepared transaction' : `the session with pid ${pid}`))
+    process.stderr.write(`warning: waiting for a lock at ${host}:${port}, behind ${holders.join(' and ')}\n`)
+  }
 }
 
 async function watch(
@@ -77,14 +92,19 @@ function giveUp(socket: Socket): void {
   socket.destroy(Object.assign(new Error('the connection has gone silent'), { code: 'ETIMEDOUT' }))
 }
 
-async function stateOf(connect: () => Promise<pg.Client>, pid: number): Promise<SessionState> {
+async function stateOf(
+  connect: () => Promise<pg.Client>,
+  pid: number,
+  onLocked: Watching['onLocked'],
+): Promise<SessionState> {
   const other = await connect()
   const limit = setTimeout(() => other.connection.stream.destroy(), LOOK_MS)
   try {
-    const { rows } = await other.query<{ state: string | null; wait_event: string | null }>(
-      `SELECT state, wait_event FROM pg_catalog.pg_stat_activity WHERE pid OPERATOR(pg_catalog.=) ${pid}`,
+    const { rows } = await other.query<{ state: string | null; wait_event: string | null; pids: number[] }>(
+      `SELECT state, wait_event, pg_catalog.pg_blocking_pids(pid) AS pids FROM pg_catalog.pg_stat_activity WHERE pid OPERATOR(pg_catalog.=) ${pid}`,
     )
     if (rows.length === 0) return 'gone'
+    if (rows[0]!.pids.length > 0) onLocked?.([...new Set(rows[0]!.pids)])
     const works = rows.some(({ state, wait_event }) => !state?.startsWith('idle') && wait_event !== 'ClientWrite')
     return works ? 'working' : 'stalled'
   } finally {
