@@ -157,12 +157,14 @@ function commands(): Command {
         say(await verifyLedger({ ...connectionOf(server), database }, tip))
         return
       }
-      const { name, files, bytes, reachMs, hasGap } = await withProgress((progress) =>
+      const { name, files, bytes, reachMs, gap } = await withProgress((progress) =>
         verifyBackup(new Archive(folder), backup, progress),
       )
       say(`backup ${name} is whole: ${size(bytes)} in ${files} files`)
       if (reachMs !== undefined) say(`the changes after it are whole until ${showTime(reachMs)}`)
-      if (hasGap) warn('later changes lie behind a gap: they cannot be restored from this backup')
+      if (gap === 'loss')
+        throw new BackupError('later changes lie behind a gap, and no backup follows it: take a new one')
+      if (gap === 'break') warn('later changes lie behind a gap: they cannot be restored from this backup')
     })
 
   program

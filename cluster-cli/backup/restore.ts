@@ -51,14 +51,23 @@ export async function verifyBackup(
       ? undefined
       : await endOf(changesAfter(archive.folder, store, from, timestamp(Number.MAX_SAFE_INTEGER)), from)
   const hasGap = last !== undefined && last > (end?.upTo ?? from!)
-  return { name: found.name, files: found.backup.files.length, bytes, reach: end?.upTo, reachMs: end?.toMs, hasGap }
+  const gap = hasGap ? await kindOfGap(archive, store, end?.upTo ?? from!) : undefined
+  return { name: found.name, files: found.backup.files.length, bytes, reach: end?.upTo, reachMs: end?.toMs, gap }
 }
+
+/** After a break, following begins with a new backup. Without one, files have gone missing. */
+async function kindOfGap(archive: Archive, store: string, reach: Timestamp): Promise<Gap> {
+  const backups = await archive.all()
+  return backups.some((backup) => backup.store === store && (backup.after ?? 0) > reach) ? 'break' : 'loss'
+}
+
+type Gap = 'break' | 'loss'
 
 interface Verified extends Checked {
   readonly reach: Timestamp | undefined
   readonly reachMs: number | undefined
   /** There are later changes than those that it reaches. */
-  readonly hasGap: boolean
+  readonly gap: Gap | undefined
 }
 
 /** `finish`: what else is done in the folder before it is moved to its place. */

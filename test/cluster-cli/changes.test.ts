@@ -1,4 +1,5 @@
 /** Which of the kept changes a restore replays, also after a power cut has left a file's end unwritten. */
+import { spawnSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -18,6 +19,7 @@ import { openKv } from '../../storage/kv/open-kv.ts'
 import { openLocalLog } from '../../storage/range/local-log.ts'
 import { manualClock } from '../storage/manual-clock.ts'
 
+const PROGRAM = new URL('../../cluster-cli/bin/alopex-cli.js', import.meta.url).pathname
 const STEP = 2 ** 30
 let archive: string
 beforeEach(() => {
@@ -235,9 +237,16 @@ test('verify tells of changes behind a missing file', async () => {
   const paths = [await keep([1, 2, 'a']), await keep([2, 3, 'b']), await keep([3, 4, 'c'])]
   const backups = new Archive(archive)
   await backups.write({ taken: new Date(0).toISOString(), server: '', store: 'store', after: STEP, files: [] })
-  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 4 * STEP, hasGap: false })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 4 * STEP, gap: undefined })
   rmSync(paths[1]!)
-  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 2 * STEP, hasGap: true })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 2 * STEP, gap: 'loss' })
   rmSync(paths[0]!)
-  expect(await verifyBackup(backups, undefined)).toMatchObject({ hasGap: true })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ gap: 'loss' })
+  const failed = spawnSync(process.execPath, [PROGRAM, 'verify', archive], { encoding: 'utf8' })
+  expect([failed.status, failed.stderr]).toEqual([1, expect.stringContaining('no backup follows it')])
+
+  const [first] = await backups.names()
+  await backups.write({ taken: new Date(1).toISOString(), server: '', store: 'store', after: 3 * STEP, files: [] })
+  expect(await verifyBackup(backups, first)).toMatchObject({ gap: 'break' })
+  expect(await verifyBackup(backups, undefined)).toMatchObject({ reach: 4 * STEP, gap: undefined })
 })
