@@ -113,6 +113,7 @@ export function addTransfer(
       const from = options.from ?? file
       if (from === undefined) command.error("error: missing required argument 'file'")
       const where = whereOf(options.to, options)
+      if (options.to !== undefined) (await import('../../server/transfer/place.ts')).tellOfNewStore(options.to)
       if (options.dialect !== undefined) {
         if (options.table !== undefined) command.error('error: a dump is loaded whole: leave out --table')
         const { importDump } = await import('./import-dump.ts')

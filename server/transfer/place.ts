@@ -23,6 +23,12 @@ export function requireStore(folder: string): void {
   if (!existsSync(join(folder, STORE_FILE))) throw new ConfigError(`there is no store in ${folder}`)
 }
 
+/** A mistyped name of a folder would go unnoticed otherwise. */
+export function tellOfNewStore(folder: string): void {
+  if (!existsSync(join(folder, STORE_FILE)))
+    process.stderr.write(`there is no store in ${folder} yet: the import goes into a new one\n`)
+}
+
 /** What the server says against it is for the user. */
 export async function withClient<T>(
   where: Where,

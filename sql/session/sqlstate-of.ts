@@ -61,8 +61,12 @@ const WORDS = {
     }),
   'not-leader': () =>
     sqlError('40001', 'could not commit because the primary is changing', { hint: 'Nothing was written: try again.' }),
-  'out-of-reach': (_: KvReason, message: string) =>
-    sqlError('57P03', message, { hint: 'Try again. alopex_ranges() and alopex_nodes tell where it lies.' }),
+  'out-of-reach': ({ cannotAsk }: KvReason & { kind: 'out-of-reach' }, message: string) =>
+    sqlError(
+      '57P03',
+      message,
+      cannotAsk ? {} : { hint: 'Try again. alopex_ranges() and alopex_nodes tell where it lies.' },
+    ),
   'range-moved': () =>
     sqlError('55006', 'the range is being moved to other nodes', { hint: 'Try again when it has arrived.' }),
   'range-away': ({ range, mayPass }: KvReason & { kind: 'range-away' }) =>

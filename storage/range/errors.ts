@@ -27,8 +27,8 @@ export type KvReason =
   | { readonly kind: 'deadlock'; readonly detail: string }
   | { readonly kind: 'not-leader'; readonly leader: number | undefined }
   | { readonly kind: 'range-moved' }
-  /** No node that holds the range has answered a read in time. 57P03 */
-  | { readonly kind: 'out-of-reach'; readonly range: number }
+  /** No node that holds the range has answered a read in time, or this one `cannotAsk` them. 57P03 */
+  | { readonly kind: 'out-of-reach'; readonly range: number; readonly cannotAsk?: true }
   /** The range has no leader, and nothing was committed. 57P03; 40001 where it `mayPass` and only the wait was not possible */
   | { readonly kind: 'range-away'; readonly range: RangeId; readonly mayPass?: true }
   /** The commit was sent but its outcome is not known. 08007 */

@@ -6,7 +6,8 @@ import { startAlopex } from '../support/server.ts'
 test('a role that may write all data cannot make or change a subscription', async () => {
   const server = await startAlopex()
   onTestFinished(() => server.dispose())
-  await sql(server, `create subscription s connection 'dbname=none' publication p with (connect = false)`)
+  const options = 'connect = false, synchronous_commit = off'
+  await sql(server, `create subscription s connection 'dbname=none' publication p with (${options})`)
   await sql(server, 'create role writer login in role pg_write_all_data, pg_read_all_data')
   const asWriter = (text: string) => sql(server, text, { user: 'writer' })
   const table = 'alopex_subscription.subscriptions'

@@ -120,7 +120,8 @@ test('a file of JSON lines alone becomes a table', PATIENT, async () => {
   const folder = temporaryFolder()
   const lines = '\uFEFF{"line": 9007199254740993, "mixed": 1}\r\n\r\n{"name": "ü", "mixed": [true], "line": null}\r\n'
   writeFileSync(join(folder, 'events.jsonl'), lines)
-  await cli(folder, 'import', 'events.jsonl', '--to', './data')
+  const command = [join(ROOT, 'cluster-cli/bin/alopex-cli.js'), 'import', 'events.jsonl', '--to', './data']
+  expect((await run(process.execPath, command, { cwd: folder })).stderr).toContain('there is no store in ./data yet')
   const db = await Database.open(join(folder, 'data'))
   onTestFinished(() => db.close())
   expect(await db.query('SELECT * FROM events ORDER BY line')).toEqual([

@@ -37,7 +37,6 @@ const FIXED: Readonly<Record<string, boolean>> = {
   streaming: false,
   two_phase: false,
   disable_on_error: false,
-  synchronous_commit: true,
 }
 /** Making a slot waits for the publisher's open transactions. */
 const PATIENCE = "SET statement_timeout = '60s'"
@@ -141,10 +140,19 @@ function optionsOf(nodes: readonly Node[] = []): Options {
     else if (name === 'copy_data') options.copies = truthOf(element)
     else if (name === 'connect') options.connects = truthOf(element)
     else if (name === 'slot_name') options.slot = textOf(element.arg) === 'none' ? null : textOf(element.arg)
+    else if (name === 'synchronous_commit') checkDurability(element)
     else if (!Object.hasOwn(FIXED, name)) throw sqlError('42601', `unrecognized subscription parameter: "${name}"`)
     else if (truthOf(element) !== FIXED[name]) throw notSupported(`a subscription with ${name} = ${!FIXED[name]}`)
   }
   return options
+}
+
+/** Every commit is durable, which is no less than these ask for. */
+function checkDurability(element: DefElem): void {
+  const level = textOf(element.arg).toLowerCase()
+  if (level === 'remote_write' || level === 'remote_apply')
+    throw notSupported(`a subscription with synchronous_commit = ${level}`)
+  if (level !== 'local') truthOf(element)
 }
 
 /** Each is a table here too. */

@@ -102,7 +102,7 @@ export async function lockToRename(
 }
 
 /** Throws 42P16 for a change that only the parent may make, or that must not be made to the parent alone. */
-export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: AlterTableCmd, only: boolean): void {
+export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name, def }: AlterTableCmd, only: boolean): void {
   const column = name === undefined ? undefined : findColumn(table, name)
   const refuse = (message: string, hint?: string) => sqlError('42P16', message, hint === undefined ? {} : { hint })
   const hasChildren = ddl.editor.children(table.oid).length > 0
@@ -110,6 +110,8 @@ export function checkFamily(ddl: Ddl, table: RelationRow, { subtype, name }: Alt
   switch (subtype) {
     case 'AT_AddColumn':
       if (table.bound !== undefined) throw sqlError('42809', 'cannot add column to a partition')
+      // That it is there already is said first.
+      if (def !== undefined && 'ColumnDef' in def && findColumn(table, def.ColumnDef.colname!) !== undefined) return
       if (only && hasChildren) throw refuse('column must be added to child tables too')
       return
     case 'AT_DropColumn':

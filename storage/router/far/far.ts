@@ -387,7 +387,7 @@ class FarEngine implements Engine, ScanHost {
     if (unknown === undefined) this.#wholeAt = stamp
     else
       throw new KvError(
-        { kind: 'out-of-reach', range: unknown.id },
+        { kind: 'out-of-reach', range: unknown.id, cannotAsk: true },
         `range ${unknown.id} cannot be read: this node does not coordinate its cluster. Ask a running node, or make a whole store by alopex-cluster recover`,
       )
   }

@@ -55,3 +55,8 @@ create table d (id eleven references k on delete set default);
 insert into d values (13);
 delete from k where id = 13;
 select * from d;
+create table only_parent (a int) partition by list (a);
+create table only_part partition of only_parent default;
+alter table only only_parent add if not exists a int;
+alter table only only_parent add a int;
+alter table only only_parent add if not exists b int;
