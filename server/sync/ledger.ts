@@ -143,11 +143,17 @@ export class Ledger {
   /** Of `alopex_sync.node` when the writer was identified. A restore makes that table anew. */
   #oid: number | undefined
   #last: Promise<unknown> = Promise.resolve()
+  #sequence = 0
 
   constructor(database: Ledger['database'], policy: RetryPolicy, claim?: Claim) {
     this.database = database
     this.#claim = claim
     this.#policy = policy
+  }
+
+  /** As the last step here has committed it. */
+  get sequence(): number {
+    return this.#sequence
   }
 
   /** After all that was asked before. */
@@ -168,7 +174,7 @@ export class Ledger {
   }
 
   #step<T>(work: (step: Step) => Promise<T>, layouts: string): Promise<T> {
-    const inTransaction = async (sql: Runner): Promise<T> => {
+    const inTransaction = async (sql: Runner): Promise<{ result: T; sequence: number }> => {
       const [programs] = await sql.query<{ search_path: string }>('SHOW search_path')
       const [time] = await sql.query<{ TimeZone: string }>('SHOW TimeZone')
       await sql.execute(BEGIN)
@@ -182,11 +188,13 @@ export class Ledger {
       const result = await work(step)
       if (step.sequence !== Number(node!.sequence) || step.retries !== Number(node!.retries))
         await sql.execute('UPDATE alopex_sync.node SET sequence = $1, retries = $2', [step.sequence, step.retries])
-      return result
+      return { result, sequence: step.sequence }
     }
     return this.inTurn(async () => {
       await this.#claim?.hold()
-      return await this.database.transaction(inTransaction, { isolation: 'repeatable read', retries: 10 })
+      const done = await this.database.transaction(inTransaction, { isolation: 'repeatable read', retries: 10 })
+      this.#sequence = done.sequence
+      return done.result
     })
   }
 

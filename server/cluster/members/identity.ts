@@ -29,6 +29,7 @@ export interface Identity {
   readonly copiesFrom?: { readonly host: string; readonly port: number }
   /** It writes apart from the others. */
   readonly apart?: Apart
+  readonly runs?: Runs
   /** It has begun its cluster with every row of these peers. */
   readonly reunited?: { readonly epoch: string; readonly ids: readonly number[] }
 }
@@ -50,6 +51,24 @@ export interface Apart {
     readonly given: readonly Readonly<Record<number, Readonly<Record<string, string>>>>[]
     readonly needsAll: boolean
   }
+}
+
+/** From one start of a peer to the next (shapes/runs.ts). `progress`: when it began. */
+export interface Run {
+  readonly number: number
+  readonly id: string
+  readonly progress: number
+}
+/** A run, with its progress at some moment. */
+export type Sighting = Run
+
+export interface Runs {
+  /** Of `Apart`. */
+  readonly epoch: string
+  /** The last ones, oldest first. */
+  readonly own: readonly Run[]
+  /** By the other peers' ids. */
+  readonly seen: Readonly<Record<number, Sighting>>
 }
 
 const FILE = 'node.json'

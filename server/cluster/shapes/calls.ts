@@ -56,8 +56,13 @@ export function refuseOlder(nodes: readonly Contact[]): void {
     throw sqlError('55000', `the node "${older.name}" is of an earlier release`, { hint: 'Upgrade it first.' })
 }
 
-export async function askOnce<R extends Request>(to: Contact, secret: string, request: R): Promise<Answers[R['kind']]> {
-  const call = new Call(to, secret)
+export async function askOnce<R extends Request>(
+  to: Contact,
+  secret: string,
+  request: R,
+  timeoutMs?: number,
+): Promise<Answers[R['kind']]> {
+  const call = new Call(to, secret, timeoutMs)
   try {
     return await call.ask(request)
   } finally {

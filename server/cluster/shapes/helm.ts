@@ -10,11 +10,12 @@
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { isDeepStrictEqual } from 'node:util'
 import { alone, changingShape, type SteeringRequest } from '../../../sql/session/nodes/cluster.ts'
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../members/contact.ts'
 import { Entrance } from '../members/entrance.ts'
-import { type Apart, type Identity, type Member, readIdentity, writeIdentity } from '../members/identity.ts'
+import { type Apart, type Identity, type Member, type Runs, readIdentity, writeIdentity } from '../members/identity.ts'
 import { checkFree, reservePort } from '../members/port.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import { credentialsOf, Node } from '../node.ts'
@@ -28,6 +29,7 @@ import { type LastValues, OwnDatabase, RESTING } from './databases.ts'
 import { type Division, divide, type Invitation, type Parent } from './divide.ts'
 import { Intake, type Progress } from './intake.ts'
 import { Peers, peerIdOf } from './peers.ts'
+import type { Told } from './runs.ts'
 import { type Shape, shapeOf } from './shape.ts'
 import type { Steering } from './steering.ts'
 
@@ -47,6 +49,8 @@ export interface State extends Card {
   readonly epoch?: string
   readonly removed?: readonly number[]
   readonly isFrozen?: boolean
+  /** null while it opens. Earlier releases tell none. */
+  readonly runs?: Told | null
 }
 export interface Switched {
   readonly consistency: 'cp' | 'ap'
@@ -61,7 +65,8 @@ export interface Switched {
 
 export type Request =
   | SteeringRequest
-  | { readonly kind: 'state' | 'invite' | 'catch up' | 'freeze' | 'distribute' }
+  | { readonly kind: 'state'; readonly from?: { readonly id: number; readonly runs: Told } }
+  | { readonly kind: 'invite' | 'catch up' | 'freeze' | 'distribute' }
   | { readonly kind: 'part'; readonly apart: Apart }
   | { readonly kind: 'settled'; readonly switched: Switched }
 
@@ -117,6 +122,7 @@ export class Helm {
   async answer(request: Request): Promise<unknown> {
     switch (request.kind) {
       case 'state':
+        if (request.from !== undefined) this.#peers?.askedBy(request.from.id, request.from.runs)
         return this.#state()
       case 'divide':
         if (this.#peers !== undefined) throw onlyAsOne()
@@ -164,7 +170,13 @@ export class Helm {
     const apart = this.#identity?.apart
     return apart === undefined
       ? { ...own, reunited: identity?.reunited }
-      : { ...own, epoch: apart.epoch, removed: apart.removed, isFrozen: this.#steering.writes === 'none' }
+      : {
+          ...own,
+          epoch: apart.epoch,
+          removed: apart.removed,
+          isFrozen: this.#steering.writes === 'none',
+          runs: this.#peers?.told ?? null,
+        }
   }
 
   /** The primary, or the first peer. */
@@ -528,7 +540,11 @@ export class Helm {
   }
 
   async #openPeers(): Promise<void> {
-    const peers = new Peers(this.#options, () => this.#identity!)
+    const peers = new Peers(
+      this.#options,
+      () => this.#identity!,
+      (runs) => this.#noteRuns(runs),
+    )
     this.#peers = peers
     this.#steering.peers = () => peers.nodes(this.#state())
     await peers.open((member) => {
@@ -541,10 +557,23 @@ export class Helm {
   // ── Among peers ────────────────────────────────────────────────────────────────────────────────────────────────
 
   /** What the disk refuses does not hold. */
-  #note(change: Partial<Apart>): void {
-    const identity = { ...this.#identity!, apart: { ...this.#identity!.apart!, ...change } }
+  #write(identity: Identity): void {
     writeIdentity(this.#options.folder, identity)
     this.#identity = identity
+  }
+
+  /** It is written again and again, also after somebody has put another folder in this one's place. */
+  #noteRuns(runs: Runs): void {
+    const { folder } = this.#options
+    const [there, own] = [readIdentity(folder), this.#identity!]
+    if (there?.cluster !== own.cluster || there.id !== own.id || !isDeepStrictEqual(there.runs?.own, own.runs?.own))
+      throw new Error(`${folder} is not this node's folder any more`)
+    this.#write({ ...own, runs })
+  }
+
+  #note(change: Partial<Apart>): void {
+    const identity = { ...this.#identity!, apart: { ...this.#identity!.apart!, ...change } }
+    this.#write(identity)
     const { id, apart } = identity
     this.#steering.writes = apart.isFrozen === true || apart.removed.includes(id) ? 'none' : 'synced tables'
   }
@@ -600,7 +629,7 @@ export class Helm {
     const { secret } = this.#identity!
     // Nobody stops writing for an attempt that cannot succeed.
     await this.#refusePrepared()
-    await Promise.all(peers.others.map((peer) => askOnce(peer, secret, { kind: 'state' })))
+    await Promise.all(peers.others.map((peer) => peers.requireAnswer(peer)))
     await peers.refuseDeadLetters()
     this.#steering.writes = 'none'
     try {
@@ -623,7 +652,7 @@ export class Helm {
   }
 
   async #found(): Promise<void> {
-    const { apart, isAlone: _, ...known } = this.#identity!
+    const { apart, isAlone: _, runs: __, ...known } = this.#identity!
     const { given, needsAll } = apart!.reunion!
     const ids = apart!.members.map(({ id }) => id).filter((id) => !apart!.removed.includes(id))
     const reunited = { epoch: apart!.epoch, ids }

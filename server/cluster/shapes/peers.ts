@@ -2,7 +2,7 @@
  * A node that writes apart, among the others that do: each database with tables that sync has an exchange (server/sync), and all
  * share the port on which the Raft group spoke. Beside that it asks each peer, every second, what shape it has.
  */
-import { createHmac } from 'node:crypto'
+import { createHmac, randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isNodeId } from '../../../replication/sync/message.ts'
@@ -13,12 +13,13 @@ import { Exchange } from '../../sync/exchange.ts'
 import { ClientOptions, Peer } from '../../sync/options.ts'
 import { BUSY } from '../../sync/row.ts'
 import { type Line, Transport } from '../../sync/transport.ts'
-import type { Apart, Identity, Member } from '../members/identity.ts'
+import type { Apart, Identity, Member, Runs, Sighting } from '../members/identity.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import type { NodeOptions } from '../options.ts'
-import { Call } from './calls.ts'
+import { askOnce, Call } from './calls.ts'
 import { type LastValues, OwnDatabase, POLICY } from './databases.ts'
 import type { State } from './helm.ts'
+import { hasBeenAt, sightingOf, type Told, withNewRun } from './runs.ts'
 
 const TICK_MS = 500
 const LOOK_MS = 1000
@@ -30,6 +31,8 @@ const LEVEL_MS = 600_000
 /** What mends a dead letter may be on its way. */
 const LETTERS_MS = 10_000
 const BACKLOG_ROWS = 512
+/** How often the others' progress is written to this node's folder. */
+const KEEP_MS = 10_000
 
 /** As conflicts name it. */
 export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (isNodeId(name) ? name : `node.${id}`)
@@ -47,9 +50,14 @@ export class Peers {
   readonly #loops: Promise<void>[] = []
   readonly #calls: Call[] = []
   readonly #openedAt = Date.now()
+  readonly #writeRuns: (runs: Runs) => void
+  /** undefined until this run is among them. */
+  #runs: Runs | undefined
+  #kept: Runs | undefined
 
-  constructor(options: NodeOptions, identity: () => Identity) {
+  constructor(options: NodeOptions, identity: () => Identity, writeRuns: (runs: Runs) => void) {
     this.#options = options
+    this.#writeRuns = writeRuns
     this.#identity = identity
     // A loop for each database and each peer waits on it.
     setMaxListeners(0, this.#closing.signal)
@@ -67,6 +75,14 @@ export class Peers {
     return this.members.filter(({ id }) => id !== this.#identity().id)
   }
 
+  /** undefined while it opens. */
+  get told(): Told | undefined {
+    return this.#runs && { ...this.#runs, progress: this.#progress }
+  }
+  get #progress(): number {
+    return [...this.#exchanges.keys()].reduce((sum, { ledger }) => sum + ledger.sequence, 0)
+  }
+
   async open(look: Look): Promise<void> {
     const { switchboard, network, log } = this.#options
     const { epoch, members } = this.#apart
@@ -79,17 +95,26 @@ export class Peers {
       }
       const all = members.map(peerIdOf).map((id) => ({ id, writer: `${id}/${epoch}_${database.oid}` }))
       await database.clearingWay(database.deal(all, place), log)
+      // So that the ledger knows its sequence.
+      await database.ledger.step(() => Promise.resolve())
+      // Its transport is off: it calls nobody by itself, since a peer has to be looked at first.
       const options = Object.assign(ClientOptions.memory(all[place]!.id), POLICY, {
-        enableTransport: true,
         syncIntervalMs: TICK_MS,
         onError: (error: Error) => log.error({ err: error }, `could not sync "${database.name}": ${error.message}`),
       })
       this.#exchanges.set(database, new Exchange(database.ledger, all[place]!, options, this.#transport, false))
     }
+    this.#beginRun()
+    // Before it takes writes. That a peer does not answer shows in `nodes`.
+    await Promise.race([
+      Promise.allSettled(this.others.map((member) => this.requireAnswer(member, SILENCE_MS))),
+      sleep(LOOK_MS),
+    ])
     const host = network === undefined ? '127.0.0.1' : network.listen === '*' ? '0.0.0.0' : network.listen
     const failed = (error: Error): void => log.error({ err: error }, 'could not accept a peer')
     await this.#transport.listen(host, port, (line) => void this.#accept(line), failed)
     for (const exchange of this.#exchanges.values()) this.#every(TICK_MS, () => exchange.tick(true))
+    this.#every(KEEP_MS, () => Promise.resolve(this.#keep(this.#runs!)))
     for (const member of this.others) {
       const call = new Call(member, secret, SILENCE_MS)
       this.#calls.push(call)
@@ -116,14 +141,76 @@ export class Peers {
   async #look(member: Member, call: Call, look: Look): Promise<void> {
     if (this.#asked.has(member) || !this.members.includes(member)) return
     this.#asked.add(member)
-    const hear = look(member)
+    const [hear, seen] = [look(member), this.#runs!.seen[member.id]]
     // That it does not answer shows in `nodes`.
-    const state = await call.ask({ kind: 'state' }).catch(() => undefined)
+    const from = { id: this.#identity().id, runs: this.told! }
+    const state = await call.ask({ kind: 'state', from }).catch(() => undefined)
     this.#asked.delete(member)
     if (state === undefined || this.#closing.signal.aborted || !this.members.includes(member)) return
+    if (!this.#isCurrent(member, state.runs, seen)) return
     this.#heard.set(member.id, { at: Date.now(), state })
     hear(state)
-    if (state.epoch === this.#apart.epoch) void this.#reach(member)
+    if (state.epoch === this.#apart.epoch && state.runs !== null) void this.#reach(member)
+  }
+
+  #beginRun(): void {
+    const { runs } = this.#identity()
+    const { epoch } = this.#apart
+    const before = runs?.epoch === epoch ? runs : { epoch, own: [], seen: {} }
+    const next = withNewRun(before, randomBytes(6).toString('hex'), this.#progress)
+    // Nobody may see a run that the next start would not know of.
+    this.#runs = this.#keep(next) ? next : before
+  }
+
+  /** False where the disk is full: the node serves all the same. */
+  #keep(runs: Runs): boolean {
+    if (runs === this.#kept) return true
+    this.#kept = runs
+    try {
+      this.#writeRuns(runs)
+      return true
+    } catch (error) {
+      this.#options.log.warn(`could not note how far the nodes have come: ${(error as Error).message}`)
+      return false
+    }
+  }
+
+  /** False for a peer on an older copy of its folder. Where this node is one, it ends. `seen`: before the peer was asked. */
+  #isCurrent({ id, name }: Member, told: State['runs'], seen: Sighting | undefined): boolean {
+    const own = this.told!
+    if (told?.epoch !== own.epoch) return true
+    if (!hasBeenAt(own, told.seen[this.#identity().id])) {
+      const { log, folder } = this.#options
+      log.fatal(
+        `${folder} is an older copy of this node's folder: "${name}" has seen this node further on. Put the newest one back; or remove this node at another one (alopex-cli replication remove ${this.#identity().name})`,
+      )
+      process.exit(1)
+    }
+    if (!hasBeenAt(told, seen)) return false
+    const [now, last] = [sightingOf(told), this.#runs!.seen[id]]
+    // Answers may overtake each other.
+    if (now === undefined || !hasBeenAt(told, last) || (now.id === last?.id && now.progress === last.progress))
+      return true
+    this.#runs = { ...this.#runs!, seen: { ...this.#runs!.seen, [id]: now } }
+    if (now.id !== last?.id) this.#keep(this.#runs)
+    return true
+  }
+
+  /** So that each has seen the other's run before a row passes between them. */
+  askedBy(id: number, told: Told): void {
+    const member = this.others.find((each) => each.id === id)
+    if (member !== undefined && this.#runs !== undefined && !this.#closing.signal.aborted)
+      this.#isCurrent(member, told, undefined)
+  }
+
+  /** Throws 57P03, or 55000 for a peer on an older copy of its folder. */
+  async requireAnswer(member: Member, timeoutMs?: number): Promise<void> {
+    const seen = this.#runs!.seen[member.id]
+    const state = await askOnce(member, this.#identity().secret, { kind: 'state' }, timeoutMs)
+    if (!this.#closing.signal.aborted && !this.#isCurrent(member, state.runs, seen))
+      throw sqlError('55000', `the node "${member.name}" runs on an older copy of its folder`, {
+        hint: 'Put the newest one back; or stop that node, and remove it.',
+      })
   }
 
   async #reach(member: Member): Promise<void> {
@@ -158,7 +245,6 @@ export class Peers {
 
   /** Until every row of every peer is in this node's tables. */
   async level(): Promise<void> {
-    await Promise.all(this.others.map((member) => this.#reach(member)))
     for (const [{ name, ledger }, exchange] of this.#exchanges) {
       try {
         if (this.others.length > 0)
@@ -240,6 +326,7 @@ export class Peers {
     this.#closing.abort()
     for (const call of this.#calls) call.close()
     await Promise.all(this.#loops)
+    if (this.#runs !== undefined) this.#keep(this.#runs)
     await this.#transport.close()
     for (const [database, exchange] of this.#exchanges) {
       await exchange.close()

@@ -1,0 +1,34 @@
+/**
+ * Peers send each other a row once. One that is started on an older copy of its folder would never get back what it has forgotten, and would
+ * use names of writes and values of sequences a second time. So each notes its starts, and how far it has seen each of the others come.
+ *
+ *     run 1 ──▶ run 2 ──▶ run 3 ── seen here ──▶        the folder
+ *                  └────▶ run 3' ──▶                    its copy has never been there
+ *
+ * Progress counts the changes of rows that a node has recorded or received. It tells a copy that was made in the midst of a run.
+ */
+import type { Run, Runs, Sighting } from '../members/identity.ts'
+
+const RUNS_KEPT = 100
+
+/** What a peer says of itself. */
+export interface Told extends Runs {
+  readonly progress: number
+}
+
+export const withNewRun = (runs: Runs, id: string, progress: number): Runs => ({
+  ...runs,
+  own: [...runs.own, { number: (runs.own.at(-1)?.number ?? 0) + 1, id, progress }].slice(-RUNS_KEPT),
+})
+
+export function sightingOf({ own, progress }: Told): Sighting | undefined {
+  const run = own.at(-1)
+  return run && { ...run, progress }
+}
+
+/** A sighting that is older than all runs that are kept proves nothing. */
+export function hasBeenAt({ own, progress }: Told, seen: Sighting | undefined): boolean {
+  if (seen === undefined || seen.number < (own[0]?.number ?? 0)) return true
+  const numbered = (number: number): Run | undefined => own.find((run) => run.number === number)
+  return numbered(seen.number)?.id === seen.id && seen.progress <= (numbered(seen.number + 1)?.progress ?? progress)
+}

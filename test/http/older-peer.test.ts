@@ -1,0 +1,102 @@
+/** A node that writes apart, and is started on an older copy of its folder. */
+import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, test } from 'vitest'
+import { hasBeenAt, sightingOf, withNewRun } from '../../server/cluster/shapes/runs.ts'
+import { ask, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
+import type { TestServer } from '../support/server.ts'
+
+const NONE = { epoch: 'e', own: [], seen: {} }
+
+test('a folder has been wherever it was seen, and its copy has not', () => {
+  const first = withNewRun(NONE, 'a', 0)
+  const second = withNewRun(first, 'b', 10)
+  const [early, late] = [sightingOf({ ...first, progress: 10 }), sightingOf({ ...second, progress: 10 })]
+  for (const seen of [undefined, early, late]) expect(hasBeenAt({ ...second, progress: 12 }, seen)).toBe(true)
+  expect(hasBeenAt({ ...withNewRun(first, 'of a stopped node', 10), progress: 99 }, late)).toBe(false)
+  expect(hasBeenAt({ ...withNewRun(first, 'of a running node', 9), progress: 99 }, early)).toBe(false)
+  expect(hasBeenAt({ ...first, progress: 10 }, late)).toBe(false)
+  expect(hasBeenAt({ ...NONE, progress: 0 }, early)).toBe(false)
+
+  let often = second
+  for (let n = 0; n < 500; n++) often = withNewRun(often, `${n}`, 12)
+  expect([often.own.length, hasBeenAt({ ...often, progress: 12 }, late)]).toEqual([100, true])
+})
+
+async function peers() {
+  const start = nodeStarter()
+  const a = await start('a')
+  await ask(a, 'create table t (id int primary key)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const part = async () => {
+    await ask(a, "select alopex_set_consistency('ap')")
+    for (const at of [a, b]) await untilAnswer(at, 'select alopex_consistency()', [['ap']])
+  }
+  return { a, b, part }
+}
+
+async function writeBoth(a: TestServer, b: TestServer): Promise<void> {
+  for (const [id, at] of [a, b].entries())
+    await untilAnswer(at, `insert into t values (${id}) on conflict (id) do update set id = ${id} returning id`, [[id]])
+  for (const at of [a, b]) await untilAnswer(at, 'table t order by 1', [[0], [1]])
+}
+
+const copyOf = ({ folder }: TestServer) => cpSync(folder, `${folder}-copy`, { recursive: true })
+
+/** Leaves it stopped, with its own folder. */
+async function endsOnCopy(node: TestServer): Promise<void> {
+  await node.stop()
+  renameSync(node.folder, `${node.folder}-own`)
+  renameSync(`${node.folder}-copy`, node.folder)
+  // It may have opened its port by then, or not.
+  await Promise.allSettled([node.start()])
+  await until(async () => node.hasFailed && node.said.includes("is an older copy of this node's folder"))
+  rmSync(node.folder, { recursive: true })
+  renameSync(`${node.folder}-own`, node.folder)
+}
+
+async function reunite(a: TestServer, ...others: TestServer[]): Promise<void> {
+  await ask(a, "select alopex_set_consistency('cp')")
+  for (const at of [a, ...others])
+    await untilAnswer(at, 'select alopex_consistency(), count(*)::int from t', [['cp', 2]])
+}
+
+test('the first peer ends on an older copy, and goes on with its own folder', { timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await part()
+  await a.stop()
+  copyOf(a)
+  await a.start()
+  await writeBoth(a, b)
+  await endsOnCopy(a)
+  await a.start()
+  await reunite(a, b)
+})
+
+test('so does a copy of a running peer, which can then be removed', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await part()
+  process.kill(a.pid, 'SIGSTOP')
+  copyOf(a)
+  process.kill(a.pid, 'SIGCONT')
+  await writeBoth(a, b)
+  await until(async () => JSON.parse(readFileSync(join(b.folder, 'node.json'), 'utf8')).runs.seen[1]?.progress > 0)
+  await b.kill()
+  await b.start()
+  await endsOnCopy(a)
+  await untilAnswer(b, "select 1 from alopex_node_remove('a')", [[1]])
+  await reunite(b)
+})
+
+test('so does a copy from before the nodes parted', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await b.stop()
+  copyOf(b)
+  await b.start()
+  await untilAnswer(a, "select count(*)::int from alopex_nodes where state = 'streaming'", [[1]])
+  await part()
+  await writeBoth(a, b)
+  await endsOnCopy(b)
+  await b.start()
+  await reunite(a, b)
+})
