@@ -8,6 +8,7 @@ import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { RetryPolicy } from '../../replication/sync/delivery.ts'
 import {
+  NOTE_SETTINGS,
   NOTE_SOURCE,
   noteFunction,
   PAIRS_COLUMN,
@@ -242,7 +243,7 @@ export const hasSchema = async (sql: Pick<Runner, 'query'>): Promise<boolean> =>
 export async function makeSchema(sql: Runner): Promise<void> {
   const outdated = `SELECT FROM pg_catalog.pg_proc, alopex_sync.node
     WHERE oid = 'alopex_sync.note()'::regprocedure AND (prosrc <> $1 OR NOT proconfig @> $3) AND version <= $2`
-  const values = [NOTE_SOURCE, SYNC_VERSION, [...TEXT_FORMS].map((setting) => setting.join('='))]
+  const values = [NOTE_SOURCE, SYNC_VERSION, [...NOTE_SETTINGS].map((setting) => setting.join('='))]
   if (!(await hasSchema(sql))) await sql.execute(syncSchema())
   else if ((await sql.query(outdated, values)).length > 0) await sql.execute(noteFunction())
 }

@@ -215,7 +215,12 @@ export class Table {
     this.shape = JSON.stringify([trigger, json, columns, types, ...this.padded, ...spelled])
     const textOf = (column: string): string =>
       ['cast', 'whole'].includes(formIn(column)) ? `${quoted(column)}::pg_catalog.text` : outputText(quoted(column))
-    const parts = key.map((column) => `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`)
+    // A user's or an extension's type may have a cast to json. Without one, JSON has it as it prints.
+    const parts = key.map((column) =>
+      formIn(column) === 'output' || (schemas[columns.indexOf(column)] ?? 'pg_catalog') !== 'pg_catalog'
+        ? outputText(quoted(column))
+        : `pg_catalog.to_jsonb(${quoted(column)}) OPERATOR(pg_catalog.#>>) '{}'`,
+    )
     const compared = (column: string): string => quoted(column) + (casts[columns.indexOf(column)] ?? '')
     const equals = (column: string): string => `OPERATOR(${quoted(schemas[columns.indexOf(column)] ?? 'pg_catalog')}.=)`
     this.#keyText = `pg_catalog.to_jsonb(ARRAY[${parts.join(', ')}])::pg_catalog.text`

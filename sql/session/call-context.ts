@@ -4,6 +4,7 @@ import { databaseSpan, type KeySpan, tableSpan } from '../../storage/keys/map.ts
 import type { Kv, Scanner } from '../../storage/kv/kv.ts'
 import { isOutOfReach } from '../../storage/range/errors.ts'
 import type { Catalog, RelationRow } from '../catalog/catalog.ts'
+import { PAST_CASTS } from '../catalog/descriptors/sync-schema.ts'
 import type { CatalogCallContext } from '../catalog/functions/call-context.ts'
 import { nameLookup } from '../catalog/lookup.ts'
 import { jsonCastOf } from '../catalog/types/json-casts.ts'
@@ -13,6 +14,7 @@ import type { Wait } from '../executor/suspend.ts'
 import type { Retry } from '../types/calls.ts'
 import { type Notice, sqlError } from '../types/error.ts'
 import type { CallInfo } from '../types/function.ts'
+import { quoteJson } from '../types/json/node.ts'
 import { OID } from '../types/oids.ts'
 import type { Settings } from '../types/settings.ts'
 import type { Transitions, TriggerEvent } from '../types/trigger.ts'
@@ -53,7 +55,12 @@ export interface ContextHost {
   isDefiner: boolean
   triggerDepth: number
   readonly isRestricted: boolean
-  readonly settings: { readonly live: Settings; readonly changes?: number; get(name: string): string }
+  readonly settings: {
+    readonly live: Settings
+    readonly changes?: number
+    get(name: string): string
+    has?(name: string): boolean
+  }
   readonly transactionStart: number
   readonly statementStart: number
   notice(notice: Notice): void
@@ -190,7 +197,10 @@ export class SessionContext implements SessionCallContext {
     const more = [-1, true].slice(0, types.length - 1)
     // An aggregate's step cannot be repeated.
     const call = alone(this, bindCall(callSite(this.catalog, row.oid, types, OID.json), this))
+    const { settings } = this.host
     return (value) => {
+      if (settings.has?.(PAST_CASTS) === true && settings.get(PAST_CASTS) === 'on')
+        return quoteJson(this.type(type).output(value, this))
       const text = call(value, ...more)
       if (text === null) throw sqlError('XX000', `function ${row.oid} returned NULL`)
       return text as string

@@ -57,6 +57,31 @@ test('as found, inserted and updated', async () => {
   expect(await agreed([a, b], 'TABLE alopex_conflicts')).toEqual([])
 })
 
+test("users' casts hide no key and no change, and are not called", async () => {
+  const schema = `CREATE TYPE mood AS ENUM ('good', 'bad', 'ugly'); CREATE DOMAIN feeling AS mood;
+    CREATE FUNCTION shown(mood) RETURNS json RETURN '{"some": "mood"}'::json; CREATE CAST (mood AS json) WITH FUNCTION shown;
+    CREATE FUNCTION said(mood) RETURNS text LANGUAGE plpgsql AS $$BEGIN RAISE 'called'; END$$;
+    CREATE CAST (mood AS text) WITH FUNCTION said;
+    CREATE TABLE t (id feeling PRIMARY KEY, m mood, j json, shown text CHECK (shown = to_jsonb(m) ->> 'some'))`
+  const sync = 'ALTER TABLE t SET (alopex.sync = on)'
+  const [a, b] = await pair(
+    `${schema}; INSERT INTO t VALUES ('good', 'good', NULL, 'mood'); ${sync}`,
+    `${schema}; ${sync}`,
+  )
+  for (const change of [
+    `INSERT INTO t VALUES ('bad', 'good', '"\\u0000"', 'mood')`,
+    "UPDATE t SET m = 'bad'",
+    "UPDATE t SET id = 'ugly' WHERE j IS NULL",
+    'TRUNCATE t',
+  ]) {
+    await a.sql(change)
+    const written = await agreed([a], 'SELECT t::text FROM t ORDER BY 1')
+    await inSync(a)
+    expect(await agreed([a, b], 'SELECT t::text FROM t ORDER BY 1')).toEqual(written)
+  }
+  expect(await agreed([a, b], "SELECT to_jsonb('good'::mood) ->> 'some'")).toEqual([['mood']])
+})
+
 test('blanks travel beside their value, which earlier releases take without them', async () => {
   const [a, b] = await pair('CREATE TABLE t (id int PRIMARY KEY, c bpchar, f char(3), x text) WITH (alopex.sync = on)')
   await a.sql("INSERT INTO t VALUES (1, 'c  ', 'f', 'x ')")

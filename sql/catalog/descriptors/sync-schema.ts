@@ -37,6 +37,11 @@ export const TEXT_FORMS: ReadonlyMap<string, string> = new Map([
   ['quote_all_identifiers', 'off'],
 ])
 
+/** While it is on, to_jsonb goes past users' casts to json: they could hide a key or a change, and would run with sync's rights. */
+export const PAST_CASTS = 'alopex_sync.past_casts'
+/** For SQL that notes rows, in which no function of a user's runs. */
+export const NOTE_SETTINGS: ReadonlyMap<string, string> = new Map([...TEXT_FORMS, [PAST_CASTS, 'on']])
+
 /** SQL for a value as its type prints it, past any cast to text. */
 export const outputText = (value: string): string =>
   `CASE WHEN pg_catalog.num_nulls(${value}) OPERATOR(pg_catalog.=) 0 THEN pg_catalog.format('%s', ${value}) END`
@@ -165,7 +170,7 @@ ${syncTriggers(STORE, `'${STORE}', '${JSON.stringify(PLAIN)}', 'key'`)}`
 /** A client replaces that of an earlier release. */
 export const noteFunction = (): string => `
 CREATE OR REPLACE FUNCTION alopex_sync.note() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER SET search_path = pg_catalog, pg_temp
-${[...TEXT_FORMS].map(([name, value]) => `SET ${name} = '${value}'`).join(' ')} AS $$${NOTE_SOURCE}$$`
+${[...NOTE_SETTINGS].map(([name, value]) => `SET ${name} = '${value}'`).join(' ')} AS $$${NOTE_SOURCE}$$`
 
 /** The trigger's table is alopex.kv, or a partition of it. */
 const IS_KV = "(TG_TABLE_SCHEMA = 'alopex' AND TG_TABLE_NAME ~ '^kv(_[0-9]+)?$')"
@@ -193,7 +198,8 @@ BEGIN
     IF TG_OP <> 'DELETE' THEN later := to_jsonb(NEW); END IF;
   EXCEPTION WHEN data_exception THEN
     -- json takes what jsonb does not, such as the character zero. Then all but the key is compared as text.
-    SELECT string_agg(format('($1).%I%s AS %1$I', attname, CASE WHEN attname <> ALL (TG_ARGV[2:]) THEN '::text' END), ', ')
+    SELECT string_agg(format(CASE WHEN attname = ANY (TG_ARGV[2:]) THEN '($1).%I'
+        ELSE 'CASE WHEN num_nulls(($1).%I) = 0 THEN format(''%%s'', ($1).%1$I) END AS %1$I' END, attname), ', ')
       INTO fields FROM pg_attribute WHERE attrelid = TG_RELID AND attnum > 0 AND NOT attisdropped;
     fields := format('SELECT to_jsonb("the row".*) FROM (SELECT %s) AS "the row"', fields);
     IF TG_OP <> 'INSERT' THEN EXECUTE fields INTO earlier USING OLD; END IF;

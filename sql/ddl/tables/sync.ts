@@ -14,6 +14,7 @@ import type { ColumnRow, RelationRow, TypeRow } from '../../catalog/catalog.ts'
 import { REGIONS, REPLICAS } from '../../catalog/descriptors/placement-options.ts'
 import {
   type Declaration,
+  NOTE_SETTINGS,
   outputText,
   PLAIN,
   POLICIES,
@@ -21,7 +22,6 @@ import {
   SYNC_TRIGGER,
   syncSchema,
   syncTriggers,
-  TEXT_FORMS,
 } from '../../catalog/descriptors/sync-schema.ts'
 import { typesAndDomainsIn } from '../../catalog/types/parts.ts'
 import { parseQuery } from '../../parser/parser.ts'
@@ -316,7 +316,7 @@ export async function runAsSync(ddl: Ddl, source: string): Promise<void> {
 
 async function run({ session }: Ddl, source: string): Promise<void> {
   const leave = session.settings.enter(
-    new Map([...TEXT_FORMS, ['search_path', 'pg_catalog, pg_temp'], ['client_min_messages', 'warning']]),
+    new Map([...NOTE_SETTINGS, ['search_path', 'pg_catalog, pg_temp'], ['client_min_messages', 'warning']]),
   )
   try {
     for (const { node, text } of await parseQuery(source))
