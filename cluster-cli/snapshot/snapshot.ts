@@ -7,9 +7,11 @@ import { existsSync } from 'node:fs'
 import { mkdtemp, rename, rm } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import type pg from 'pg'
+import { connectTo } from '../../server/connect.ts'
 import { Config } from '../../server/library/config.ts'
 import { Database } from '../../server/library/database.ts'
 import { inMaintenanceDatabase } from '../../server/maintenance-database.ts'
+import { readSettings, type ServerSetting } from '../../server/snapshot/server-settings.ts'
 import { writeSnapshot } from '../../server/snapshot/snapshot.ts'
 import { refuseStoreFile } from '../../server/store-files.ts'
 import { removeOnSignal } from '../../server/transfer/interruption.ts'
@@ -38,13 +40,13 @@ export async function createSnapshot({
   const spare = removeOnSignal(folder)
   try {
     const archive = new Archive(join(folder, 'backup'))
-    if (typeof from === 'string') await inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
-    else if ((await withProgress((progress) => takeBackup(archive, from, progress))).mayLackCommits)
-      process.stderr.write(`alopex-cli: the snapshot may lack commits: ${BEHIND}\n`)
+    const settings = await (typeof from === 'string'
+      ? inMaintenanceDatabase((name) => takeOfFolder(archive, from, name))
+      : takeOfServer(archive, from))
     await withProgress((progress) => restoreBackup(archive, undefined, join(folder, 'data'), progress))
     await rm(archive.folder, { recursive: true })
     const made = await withProgress((progress) =>
-      writeSnapshot(join(folder, 'data'), join(folder, 'snapshot'), choice, progress),
+      writeSnapshot(join(folder, 'data'), join(folder, 'snapshot'), { ...choice, settings }, progress),
     )
     await rename(join(folder, 'snapshot'), file)
     return made
@@ -54,13 +56,22 @@ export async function createSnapshot({
   }
 }
 
-async function takeOfFolder(archive: Archive, folder: string, name: string): Promise<void> {
+async function takeOfServer(archive: Archive, server: pg.ClientConfig): Promise<readonly ServerSetting[]> {
+  if ((await withProgress((progress) => takeBackup(archive, server, progress))).mayLackCommits)
+    process.stderr.write(`alopex-cli: the snapshot may lack commits: ${BEHIND}\n`)
+  const client = await inMaintenanceDatabase((database) => connectTo({ ...server, database }), server.database)
+  return await readSettings(client).finally(() => client.end())
+}
+
+async function takeOfFolder(archive: Archive, folder: string, name: string): Promise<readonly ServerSetting[]> {
   if (!existsSync(join(folder, 'CURRENT'))) throw new BackupError(`${folder} is no data folder`)
   const database = await Database.open(Config.default().path(folder).database(name).user('postgres'))
   try {
     const client = await database.pool.connect()
     try {
+      const settings = await readSettings(client)
       await withProgress((progress) => takeFrom(archive, client, progress))
+      return settings
     } finally {
       client.release()
     }

@@ -22,6 +22,7 @@ import { Database } from '../library/database.ts'
 import { inMaintenanceDatabase } from '../maintenance-database.ts'
 import { type Progress, QUIET } from '../transfer/progress.ts'
 import { tablesCalled } from '../transfer/table-names.ts'
+import { giveSettings, type ServerSetting } from './server-settings.ts'
 import { dividedIndexes, type Instead } from './snapshot-cells.ts'
 import { asSuperuser } from './superuser.ts'
 
@@ -29,6 +30,8 @@ export interface SnapshotChoice {
   readonly database: string
   /** As `name`, `schema.name`, with * for any letters outside double quotes; none: all. */
   readonly tables: readonly string[]
+  /** The server's own (server-settings.ts). */
+  readonly settings?: readonly ServerSetting[]
 }
 
 const identifier = (name: string): string => `"${name.replaceAll('"', '""')}"`
@@ -78,12 +81,13 @@ async function requireDatabase(config: Config, home: string, database: string): 
   }
 }
 
-async function keepOnly(folder: string, { database, tables }: SnapshotChoice): Promise<number> {
+async function keepOnly(folder: string, { database, tables, settings = [] }: SnapshotChoice): Promise<number> {
   const config = await asSuperuser(folder, 'alopex')
   await inMaintenanceDatabase((home) => requireDatabase(config, home, database))
   const chosen = await Database.open(config.database(database))
   try {
     await chosen.execute(UNHINDERED)
+    await giveSettings(chosen, database, settings)
     await forgetLogins(chosen)
     await dropOthers(chosen)
     await silenceTriggers(chosen)

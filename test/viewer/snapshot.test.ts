@@ -11,6 +11,8 @@ import { SUBSCRIPTION_DEFINITIONS, SUBSCRIPTIONS } from '../../sql/catalog/descr
 import { openSnapshotEngine } from '../../storage/engine/snapshot.ts'
 import { key } from '../../storage/keys/brand.ts'
 import { SnapshotReader } from '../../viewer/reader.ts'
+import { ask } from '../support/cluster.ts'
+import { startAlopex } from '../support/server.ts'
 
 const codec = { crc32, inflate: inflateRawSync }
 
@@ -350,6 +352,39 @@ test("roles' settings, wrappers' options and the database for maintenance stay b
     await snapshotAfter({ alopex, postgres }, "select current_setting('timezone'), current_setting('app.name')"),
   ).toEqual({ rows: [['Asia/Tokyo', 'shop']], marked: null })
 }, 60_000)
+
+test.each(['server', 'folder'])(
+  "the server's settings that answers depend on come along, from a %s",
+  async (kind) => {
+    const server = await startAlopex({ args: ['-c', 'search_path="My app", public', '-c', 'app.key=xyzzy'] })
+    onTestFinished(() => server.dispose())
+    for (const text of [
+      "alter system set timezone = 'America/New_York'",
+      "alter system set default_text_search_config = 'german'",
+      "alter system set datestyle = 'ISO, DMY'",
+      "alter database postgres set intervalstyle = 'iso_8601'",
+      'create database shop',
+      "alter database shop set datestyle = 'German'",
+    ])
+      await ask(server, text)
+    await server.stop()
+    await server.start()
+    const out = join(server.folder, 'shop.alopex')
+    const from = kind === 'folder' ? server.folder : { host: server.host, port: server.port, user: 'postgres' }
+    await createSnapshot({ out, from, database: 'shop', tables: [] })
+    const bytes = readFileSync(out)
+    const reader = await SnapshotReader.open(
+      { size: bytes.length, read: async (from, to) => bytes.subarray(from, to) },
+      codec,
+    )
+    onTestFinished(() => reader.close())
+    const text = `select timestamptz '2026-02-01 03:00Z', to_tsquery('Häuser'), interval '1 day', current_setting('search_path'), current_setting('app.key', true)`
+    expect((await reader.query(text)).rows).toEqual([
+      ['31.01.2026 22:00:00 EST', "'haus'", '1 day', '"My app", public', null],
+    ])
+  },
+  120_000,
+)
 
 test('a trigger of a temporary table that was open at the copy is in the way of nothing', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'alopex-snapshot-'))
