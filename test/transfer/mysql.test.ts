@@ -2,6 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { gzipSync } from 'node:zlib'
 import { expect, onTestFinished, test } from 'vitest'
 import { Config, Database } from '../../server/library/alopex.ts'
 import { databaseOf, type Loaded, loadDump } from '../../server/transfer/mysql/load.ts'
@@ -566,6 +567,39 @@ test('no type of MySQL 9 or MariaDB costs a table its rows', async () => {
   expect(await answer('vectors')).toBe('("[0.1,-2]",[2])')
   expect(await answer('empty')).toBe('("",)')
   expect(await answer('(SELECT *, pg_typeof(d) FROM enums)')).toBe(`(${long},"ok 👍",👎,?,enums_d)`)
+})
+
+test('options of storage, periods and ignored keys cost no table', async () => {
+  const { left, answer } = await loadText(`
+    CREATE TABLE a (id int, ignored int, KEY k (ignored DESC) COMMENT 'x' IGNORED) ENGINE=Aria AUTO_INCREMENT=7
+      DEFAULT CHARSET=utf8mb4 PAGE_CHECKSUM=1 ${'`page_compressed`'}='ON' COMMENT='a b=1' UNION=(x,y) DATA DIRECTORY='/a/b';
+    INSERT INTO a VALUES (1,2);
+    CREATE TABLE p (id int, s date, e date, PERIOD FOR p (s, e), PRIMARY KEY (id,p WITHOUT OVERLAPS)) STATS_PERSISTENT=1;
+    INSERT INTO p VALUES (1,'2020-01-01','2021-01-01'),(1,'2021-01-01','2022-01-01');
+    CREATE TABLE v (id int, s datetime GENERATED ALWAYS AS ROW START, e datetime GENERATED ALWAYS AS ROW END,
+      PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING;
+    INSERT INTO v VALUES (1,'2020-01-01','2038-01-19');`)
+  expect(left.map((reason) => reason.split(': ').slice(0, 2).join(': '))).toEqual([
+    'p: PERIOD FOR p (s, e)',
+    'p: a key over a period',
+    'v: PERIOD FOR SYSTEM_TIME (s, e)',
+    'v: its system versioning',
+  ])
+  expect(await answer("(SELECT *, obj_description(tableoid, 'pg_class') FROM a)")).toBe('(1,2,"a b=1")')
+  expect(await answer('(SELECT count(*) FROM p)')).toBe('(2)')
+  expect(await answer('v')).toBe('(1,"2020-01-01 00:00:00","2038-01-19 00:00:00")')
+})
+
+test.each([
+  ['UTF-16', Buffer.from('\ufeffCREATE TABLE t (id int);', 'utf16le')],
+  ['UTF-16', Buffer.from('-- dump', 'utf16le').swap16()],
+  ['XML', Buffer.from('<?xml version="1.0"?>\n<mysqldump/>')],
+  ['packed', gzipSync('CREATE TABLE t (id int);')],
+])('a file that is %s is refused as that', async (cause, bytes) => {
+  const folder = mkdtempSync(join(tmpdir(), 'alopex-mysql-'))
+  onTestFinished(() => rmSync(folder, { recursive: true }))
+  writeFileSync(join(folder, 'dump.sql'), bytes)
+  await expect(load(join(folder, 'dump.sql'))).rejects.toThrow(cause)
 })
 
 test('a value that has no place here costs only its row, which is named', async () => {

@@ -39,7 +39,13 @@ const RARE_TYPE = new RegExp(String.raw`(?<=${COLUMN})((?:INET[46]|${SHAPE})\b|V
 const VECTOR_KEY = /^\s*VECTOR\s+(?:KEY|INDEX)\b/i
 const VERSIONING = /\sWITH(?:OUT)?\s+SYSTEM\s+VERSIONING\b/di
 const INVISIBLE = new RegExp(String.raw`(?<=${COLUMN}\S.*\s)(?<!\bREFERENCES\s+)(INVISIBLE)(?!\S)`, 'dis')
-const KEY = /^\s*(?:CONSTRAINT\s+(?:\S+\s+)?)?(?:UNIQUE|KEY|INDEX)\b[^(]*\((_*)\)/di
+const PERIOD = /^\s*PERIOD\s+FOR\b/i
+const ROW_TIME = /\s(?:GENERATED\s+ALWAYS\s+)?AS\s+ROW\s+(?:START|END)\b/di
+const IGNORED = /(?<=^\s*(?:UNIQUE|KEY|INDEX|FULLTEXT|SPATIAL)\s.*\).*)\s(?:NOT\s+)?IGNORED\b/dis
+/** Each engine has its own, and they say only how rows are stored. */
+const STORAGE_OPTION =
+  /\s(?!(?:CHARSET|SET|COLLATE|COMMENT)\b)(?:(?:DATA|INDEX)\s+DIRECTORY|\w+|`_*`)\s*=\s*(?:'_*'|\(_*\)|[\w.]+)/gi
+const KEY = /^\s*(?:CONSTRAINT\s+(?:\S+\s+)?)?(?:PRIMARY|UNIQUE|KEY|INDEX)\b[^(]*\((_*)\)/di
 
 export function definitionsOf(text: string): Definitions {
   const [from, to] = /\((_*)\)/d.exec(masked(text))?.indices?.[1] ?? []
@@ -51,6 +57,16 @@ export function definitionsOf(text: string): Definitions {
     let rest = body.slice(part.index, part.index + part[0].length)
     if (isKeyOfExpressions(rest)) {
       left.push(`a key of expressions: ${rest.trim()}`)
+      continue
+    }
+    if (PERIOD.test(rest)) {
+      left.push(
+        `${rest.trim()}: its columns are ordinary ones, and rows of the past that were dumped are ordinary rows`,
+      )
+      continue
+    }
+    if (/\bWITHOUT\s+OVERLAPS\b/i.test(keyParts(rest))) {
+      left.push(`a key over a period: ${rest.trim()}`)
       continue
     }
     if (VECTOR_KEY.test(rest)) {
@@ -66,7 +82,7 @@ export function definitionsOf(text: string): Definitions {
     const [name, check, unenforced] = cut(CHECK)
     if (check !== undefined && unenforced === undefined) checks.push({ name, source: check })
     if (rest.trim() === '') continue
-    cut(VERSIONING)
+    for (const pattern of [VERSIONING, ROW_TIME, IGNORED]) cut(pattern)
     const list = rest.slice(masked(rest).indexOf('('), masked(rest).indexOf(')'))
     const labels = (list.match(IN_QUOTES) ?? []).map((label) => unescaped(label.slice(1, -1)))
     written.push({
@@ -88,13 +104,18 @@ export function definitionsOf(text: string): Definitions {
     left.push('its system versioning: changed rows are not kept')
     options = options.slice(0, versioning[0]) + options.slice(versioning[1])
   }
+  for (const { index, 0: option } of [...masked(`(${options}`).matchAll(STORAGE_OPTION)].toReversed())
+    options = options.slice(0, index - 1) + options.slice(index - 1 + option.length)
   return { rest: text.slice(0, from) + kept.join(',') + options, written, checks, left }
 }
 
 /** Such a part has parentheses of its own: `KEY k (id, (lower(name)))`. */
-function isKeyOfExpressions(definition: string): boolean {
+const isKeyOfExpressions = (definition: string): boolean => /(?:^|,)\s*\(/.test(keyParts(definition))
+
+/** Masked; empty for what is no key. */
+function keyParts(definition: string): string {
   const parts = KEY.exec(masked(definition))?.indices?.[1]
-  return parts !== undefined && /(?:^|,)\s*\(/.test(masked(definition.slice(...parts)))
+  return parts === undefined ? '' : masked(definition.slice(...parts))
 }
 
 function masked(text: string): string {

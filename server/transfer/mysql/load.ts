@@ -392,9 +392,24 @@ function columnCalled({ columns }: MysqlTable, written: string, renamed: Renamed
 
 const HEAD_BYTES = 1 << 16
 
-/** The name that the dump gives its database. */
+/** By their first bytes. PowerShell's > writes UTF-16, and has spoilt by then what is no ASCII. */
+const NO_DUMPS: readonly (readonly [RegExp, string])[] = [
+  [
+    /^(?:\xff\xfe|\xfe\xff|[^\0]\0[^\0]\0|\0[^\0]\0[^\0])/,
+    'it is in UTF-16. Dump again with --result-file in place of >',
+  ],
+  [/^\s*<\?xml/, 'it is XML. Dump again without --xml'],
+  [
+    /^(?:PK\x03\x04|\x1f\x8b|BZh\d|\xfd7zXZ|7z\xbc\xaf|\x28\xb5\x2f\xfd|[^\0]+\0.*ustar)/s,
+    'it is packed. Unpack it first',
+  ],
+]
+
+/** The name that the dump gives its database. Throws for a file that holds no statements. */
 export async function databaseOf(path: string): Promise<string | undefined> {
   const head = (await headOf(path, HEAD_BYTES)).toString('latin1')
+  const [, why] = NO_DUMPS.find(([start]) => start.test(head.slice(0, 262))) ?? []
+  if (why !== undefined) throw new ConfigError(`${path} cannot be read as a dump: ${why}`)
   const found = /^USE\s+(`[^`]+`|\w+)|^-- (?:Host: .*\s)?Database: *(\S+)\s*$/im.exec(head)
   return found === null ? undefined : bare((found[1] ?? found[2])!)
 }
