@@ -9,10 +9,12 @@ import { createHash } from 'node:crypto'
 import {
   byName,
   byStrength,
+  CLEARED,
   DROPPED,
   GONE,
   type History,
   isKeyMark,
+  isMark,
   NO_HISTORY,
   nameOf,
   originOf,
@@ -137,6 +139,10 @@ export function record(
   }
   const isInUse = (name: string): boolean => rules.has(name) && draft.shown.some(({ column }) => column === name)
   draft.remove(draft.writes.filter(({ column }) => column.startsWith(DROPPED) && isInUse(column.slice(DROPPED.length))))
+  const isFilled = (name: string): boolean => rules.has(name) && draft.writes.some(({ column }) => column === name)
+  draft.remove(
+    draft.writes.filter(({ column }) => column.startsWith(CLEARED) && isFilled(column.slice(CLEARED.length))),
+  )
   return draft.copy
 }
 
@@ -326,6 +332,9 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
   const isWritten = isNew || notes.some(({ operation }) => operation !== 'check')
   const last = notes.at(-1)
+  const isDeleted =
+    !wasThere || notes.some(({ operation, otherKey }) => operation === 'delete' && otherKey === undefined)
+  if (inserted !== undefined && isDeleted && !hadLost) clearUnseen(draft, rules)
   let isChanged = isNew || changes.length > 0
   for (const [column, rule] of rules) {
     const value = values.get(column)
@@ -370,6 +379,22 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   }
   if (isNew) draft.drop((write) => write.column === ROW)
   if (isChanged) draft.overwrite(ROW, THERE, lastAt)
+}
+
+/**
+ * A new row does not inherit what a deleted one held in columns that this table lacks or does not take. A peer whose table still
+ * has the old row learns from the marks which columns get their defaults.
+ */
+function clearUnseen(draft: Draft, rules: Rules): void {
+  const shown = new Set(draft.shown.map(nameOf))
+  const unseen = draft.writes.filter((write) => !shown.has(nameOf(write)) || !rules.has(write.column))
+  // A peer's change is still to be applied: they may be of that row.
+  if (unseen.some((write) => write.column === ROW && !shown.has(nameOf(write)))) return
+  const left = unseen.filter(({ column }) => column !== ROW && !isMark(column))
+  draft.remove(left)
+  for (const name of new Set(left.map(({ column }) => column)))
+    if (!rules.has(name) && winnerOf(draft.writes, CLEARED + name) === undefined)
+      draft.add({ column: CLEARED + name, kind: 'value', value: null, at: 0, rank: DEFAULT_RANK })
 }
 
 function writeSet(draft: Draft, column: string, value: string | null, at: number, isNew: boolean): void {
@@ -518,6 +543,8 @@ export class Draft {
 export interface Target {
   /** What the table should show; undefined: no row. Columns that nobody has written are left out. */
   readonly values: Values | undefined
+  /** Those of the columns without a value that the row before this one had filled. */
+  readonly cleared: readonly string[]
   /** Columns that have a value and are not among the rules. */
   readonly unknown: readonly string[]
   /** A column that a peer merges by another rule: the row cannot be shown. */
@@ -527,7 +554,7 @@ export interface Target {
 const RULE_OF_KIND = { count: 'counter', reset: 'counter', item: 'set' } as const
 
 export function targetOf({ history: { writes }, shown }: Copy, rules: Rules): Target {
-  if (!isThere(writes)) return { values: undefined, unknown: [], disputed: undefined }
+  if (!isThere(writes)) return { values: undefined, cleared: [], unknown: [], disputed: undefined }
   const all = [...valuesOf(writes)]
   const known = new Set(shown.map(nameOf))
   const [disputed] = writes.flatMap((write) => {
@@ -537,6 +564,9 @@ export function targetOf({ history: { writes }, shown }: Copy, rules: Rules): Ta
   })
   return {
     values: new Map(all.filter(([column]) => rules.has(column))),
+    cleared: writes
+      .flatMap(({ column }) => (column.startsWith(CLEARED) ? [column.slice(CLEARED.length)] : []))
+      .filter((name, i, names) => rules.has(name) && valueIn(writes, name) === undefined && names.indexOf(name) === i),
     unknown: all.filter(([column, value]) => value !== null && !rules.has(column)).map(([column]) => column),
     disputed,
   }

@@ -16,10 +16,12 @@ export const THERE = 'there'
 export const GONE = 'gone'
 /** How the columns of marks begin (copy.ts, key-order.ts, key-changes.ts). A mark's value is NULL, so earlier releases just pass it on. */
 export const DROPPED = '........dropped.'
+export const CLEARED = '........cleared.'
 export const KEYED = '........key.'
 export const REKEYED = '........rekeyed.'
 export const isKeyMark = (column: string): boolean => column.startsWith(KEYED) || column.startsWith(REKEYED)
-export const isMark = (column: string): boolean => column.startsWith(DROPPED) || isKeyMark(column)
+export const isMark = (column: string): boolean =>
+  column.startsWith(DROPPED) || column.startsWith(CLEARED) || isKeyMark(column)
 
 export interface Write {
   readonly column: string

@@ -192,7 +192,7 @@ export class SyncedRow {
       if (this.problem!.code.startsWith('22') && !isThere(this.#copy.history.writes)) this.problem = undefined
       return
     }
-    const { values, disputed } = targetOf(this.#copy, table.rules)
+    const { values, cleared, disputed } = targetOf(this.#copy, table.rules)
     if (values !== undefined && hasOtherKeyOrder(this.#copy, table.key)) {
       this.problem = new SyncError(
         '42P10',
@@ -211,13 +211,15 @@ export class SyncedRow {
     const changes = new Map(
       [...(values === undefined ? [] : table.fitted(values))].filter(([column, value]) => held?.get(column) !== value),
     )
-    if (changes.size === 0 && (values === undefined) === (current === undefined)) return this.applied(current)
+    const stale = formerKey === undefined ? cleared.filter((column) => (current?.get(column) ?? null) !== null) : []
+    if (changes.size + stale.length === 0 && (values === undefined) === (current === undefined))
+      return this.applied(current)
     const stored = await this.#step.attempt(async () => {
       if (held === undefined)
         return this.checked(await table.insert(key, new Map([...(this.inherited ?? []), ...changes])))
       await table.lock(formerKey ?? key)
       if (formerKey !== undefined) return this.checked(await table.rekey(formerKey, key, changes))
-      if (values !== undefined) return this.checked(await table.update(key, changes))
+      if (values !== undefined) return this.checked(await table.update(key, changes, stale))
       await this.handOver()
       await table.delete(key)
       return undefined

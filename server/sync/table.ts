@@ -264,8 +264,9 @@ export class Table {
     return await this.#write('+', key, text, given)
   }
 
-  async update(key: string, values: Values): Promise<Values> {
-    return await this.#update(key, ...this.#own(values))
+  /** `cleared`: columns that get their defaults. */
+  async update(key: string, values: Values, cleared: readonly string[] = []): Promise<Values> {
+    return await this.#update(key, ...this.#own(values), key, cleared)
   }
 
   /** An update by which the row that has the key `held` gets `key` too. */
@@ -285,9 +286,13 @@ export class Table {
     key: string,
     columns: readonly string[],
     given: readonly (string | null)[],
-    held = key,
+    held: string,
+    cleared: readonly string[] = [],
   ): Promise<Values> {
-    const changes = columns.map((column, i) => `${quoted(column)} = $${this.key.length + i + 1}`).join(', ')
+    const changes = [
+      ...columns.map((column, i) => `${quoted(column)} = $${this.key.length + i + 1}`),
+      ...cleared.map((column) => `${quoted(column)} = DEFAULT`),
+    ].join(', ')
     const text = `UPDATE ONLY ${this.#relation} SET ${changes} WHERE ${this.#where} RETURNING ${this.#texts}`
     return await this.#write('+', key, text, given, held)
   }
