@@ -29,13 +29,15 @@ const SEQUENCES = `SELECT name, step::text, last::text, seqcycle AS cycles, (seq
     coalesce(start, seqstart)::text AS start, coalesce(low, seqmin)::text AS least, coalesce(high, seqmax)::text AS most
   FROM alopex_sync.apart a, jsonb_to_record(coalesce(nullif(to_jsonb(a) -> 'dealt', 'null'), '{}')) AS (stride int8, start int8, low int8, high int8),
     pg_sequence, ${USERS_RELATIONS} AND seqrelid = c.oid AND name = format('%I.%I', nspname, relname) AND step IS NOT NULL ORDER BY c.oid`
-/** The columns of numbers that own a sequence, or name it in their defaults. Those of one that cycles do not tell where it stands. */
+/** The columns of numbers that own a sequence, or name it in their or their domains' defaults. Those of one that cycles do not tell where it stands. */
 const FILLED_COLUMNS = `SELECT format('%s %I.%I', CASE relkind WHEN 'r' THEN 'ONLY' END, nspname, relname) AS relation,
     quote_ident(attname) AS name, seqmin::text AS least, seqmax::text AS most
   FROM (SELECT refobjid, refobjsubid FROM pg_depend
       WHERE classid = 'pg_class'::regclass AND objid = $1::regclass AND refclassid = 'pg_class'::regclass
     UNION SELECT adrelid, adnum FROM pg_depend JOIN pg_attrdef d ON d.oid = objid
-      WHERE classid = 'pg_attrdef'::regclass AND refobjid = $1::regclass) AS filled (relid, place),
+      WHERE classid = 'pg_attrdef'::regclass AND refobjid = $1::regclass
+    UNION SELECT attrelid, attnum FROM pg_depend JOIN pg_attribute ON atttypid = objid
+      WHERE classid = 'pg_type'::regclass AND refobjid = $1::regclass AND NOT atthasdef AND NOT attisdropped) AS filled (relid, place),
     pg_sequence, pg_attribute, pg_type y, ${USERS_RELATIONS} AND relkind IN ('r', 'p')
     AND c.oid = relid AND attrelid = relid AND attnum = place AND seqrelid = $1::regclass AND NOT seqcycle
     AND y.oid = atttypid AND ARRAY[y.oid, typbasetype]::regtype[] && '{int2,int4,int8,numeric}'`

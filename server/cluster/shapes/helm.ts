@@ -15,7 +15,15 @@ import { alone, changingShape, type SteeringRequest } from '../../../sql/session
 import { SqlError, sqlError } from '../../../sql/types/error.ts'
 import { addressOf, type Contact } from '../members/contact.ts'
 import { Entrance } from '../members/entrance.ts'
-import { type Apart, type Identity, type Member, type Runs, readIdentity, writeIdentity } from '../members/identity.ts'
+import {
+  type Apart,
+  type Identity,
+  type Member,
+  REMOVED,
+  type Runs,
+  readIdentity,
+  writeIdentity,
+} from '../members/identity.ts'
 import { checkFree, reservePort } from '../members/port.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import { credentialsOf, Node } from '../node.ts'
@@ -132,6 +140,8 @@ export class Helm {
       case 'invite':
         return this.#byLeader(request, () => this.#invite())
       case 'consistency':
+        // The others would answer for a cluster that it is no part of.
+        if (this.#identity?.apart?.removed.includes(this.#identity.id)) throw sqlError('55000', REMOVED)
         return this.#byLeader(request, () => this.#alone(() => this.#switchTo(request)))
       case 'distribute':
         if (this.#peers !== undefined) throw noPeersOfRanges('Set it to "cp" first.')
