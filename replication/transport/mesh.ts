@@ -63,9 +63,9 @@ export interface MeshOptions {
   lost(node: NodeId): void
   /** That node is in touch with another process that has this one's number. */
   doubled?(by: NodeId): void
-  /** The number of the history in which that node was removed, if it was. Nobody dials it then: only the greeting can tell it. */
+  /** The number of the history in which that node was removed, if it was. Nobody dials it then: only the greeting and the signs of life can tell it. */
   removedIn?(node: NodeId): number | undefined
-  /** Another node says so of this one. */
+  /** Another node says so of this one, again and again. */
   removed?(history: number): void
   /** For those who wait for answers, which come back the way that the question went. */
   readonly answers?: {
@@ -316,11 +316,15 @@ export class Mesh {
         heard.bytesAt = performance.now()
         heard.ignoredSince = undefined
       })
-      const removedIn = this.#options.removedIn?.(from)
-      write(socket, removedIn === undefined ? greeting : { ...greeting, removedIn })
+      const tell = (frame: object): void => {
+        const removedIn = this.#options.removedIn?.(hello.from)
+        write(socket, removedIn === undefined ? frame : { ...frame, removedIn })
+      }
+      tell(greeting)
       if (hello.introduction !== undefined) this.#options.introduced?.(from, hello.introduction)
       if (versionOf(hello) < 2) return
-      const alive = setInterval(() => write(socket, { isAlive: true }), ALIVE_MS)
+      // A node that was frozen meanwhile keeps its connection, and is not greeted again.
+      const alive = setInterval(() => tell({ isAlive: true }), ALIVE_MS)
       socket.on('close', () => clearInterval(alive))
     })
     write(socket, { nonce, sqlPort: this.#options.sqlPort })
@@ -389,8 +393,10 @@ class Peer {
     })
     onFrames(socket, reader, (value) => {
       if (this.#isProved) {
-        if ('isAlive' in (value as object)) return
-        if (answers === undefined) this.#dialler.overtook(value)
+        if ('isAlive' in (value as object)) {
+          const { removedIn } = value as Greeting
+          if (removedIn !== undefined) this.#dialler.options.removed?.(removedIn)
+        } else if (answers === undefined) this.#dialler.overtook(value)
         else answers.received(value, this.#node)
         return
       }

@@ -495,9 +495,13 @@ export class Node implements Cluster {
   #heardOfRemoval(promotion: number): void {
     const { leader, hasStood } = this.#group
     if (this.#isToldOfRemoval || this.#isWitness || this.#isRemoved || promotion < this.#promotions.current) return
-    if (leader !== undefined && this.#roster.isThere(leader)) return
+    if (this.#roster.isCastOut) return
+    // One that needs nobody's vote would lead for ever.
+    const isReplaced = leader === this.#self && promotion > this.#promotions.current
+    if (isReplaced) this.#recovery.giveUpLead()
+    else if (leader !== undefined && this.#roster.isThere(leader)) return
     // A former primary may have the only copy of its last commits.
-    if (hasStood && !this.#roster.agreement.isDistributed) {
+    if ((hasStood || isReplaced) && !this.#roster.agreement.isDistributed) {
       this.#roster.isCastOut = true
       this.#options.log.warn(`${REMOVED}: it answers with what it had then`)
     } else this.#isToldOfRemoval = true

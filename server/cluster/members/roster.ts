@@ -225,7 +225,7 @@ export class Roster {
       this.#absentMs.set(node, isHeard || !isExpected ? 0 : this.absentMs(node) + intervalMs)
     }
     // A later history may have it again.
-    if (leader !== undefined && this.isThere(leader)) this.isCastOut = false
+    if (leader !== undefined && leader !== this.self && this.isThere(leader)) this.isCastOut = false
     if (role === 'leader') this.reports = replicasOf(this.group.members, this.self).map((node) => this.#reportOf(node))
     else if (leader === undefined) this.reports = []
   }

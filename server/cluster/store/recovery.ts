@@ -170,6 +170,17 @@ export class Recovery {
     void serving.reopen()
   }
 
+  /** Another node was made the primary by force, and has removed this one: there is nobody to follow. */
+  giveUpLead(): void {
+    const { roster, serving, openGroup } = this.#parts
+    roster.stepAside()
+    this.#orExit('this node was removed from its cluster, and could not stop leading', async () => {
+      await serving.close()
+      await openGroup()
+    })
+    void serving.reopen()
+  }
+
   /** Another node was made the primary by force. What a witness has then belongs to a history that has ended. */
   metPromotion(promotion: number, from: NodeId): void {
     const { state, roster } = this.#parts
