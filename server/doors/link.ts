@@ -6,8 +6,10 @@
  *
  * Sync, which commits, is sent only when the reader has taken every row: a statement whose answer is refused has changed nothing.
  */
+
 import type { Socket } from 'node:net'
 import { Duplex } from 'node:stream'
+import type { Passage } from '../../sql/session/nodes/passage.ts'
 import { createByteWriter } from '../../sql/types/bytes.ts'
 import { type ErrorFields, notSupported, SqlError, sqlError } from '../../sql/types/error.ts'
 import { isPlainArray } from '../../sql/types/misc/vectors.ts'
@@ -105,6 +107,8 @@ class Inlet extends Duplex {
 export class Link {
   readonly #socket: Duplex = new Inlet((bytes) => this.#received(bytes))
   #connection!: Connection
+  /** It outlives the session, which may end with its primary just after a commit. */
+  #passage: Passage | undefined
   #reader = DEAF
   #awaited: Awaited | undefined
   #parameters: readonly TypeName[] = []
@@ -185,7 +189,7 @@ export class Link {
 
   /** On a replica. Rejects when no primary answers. */
   untilWritesAreHere(): Promise<void> | undefined {
-    return this.#connection.session?.passage?.untilToldIsHere()
+    return this.#passage?.untilToldIsHere()
   }
 
   renew(): boolean {
@@ -206,6 +210,7 @@ export class Link {
     this.#error = undefined
     this.#tag = ''
     this.#reader = reader
+    this.#passage = this.#connection.session?.passage
     const failure = await this.#send(message, until)
     const commitsElsewhere =
       !this.#isOver && this.#connection.hasPassedOn && this.#status === char('I') && this.#tag !== 'BEGIN'
@@ -214,6 +219,7 @@ export class Link {
     if (failure !== undefined) throw failure
     // A commit that was answered stands, though the session ends right after it.
     if (atSync !== undefined && this.#tag !== 'COMMIT') throw commitsElsewhere ? inDoubt(atSync) : atSync
+    if (atSync !== undefined) this.#passage?.heardOfCommit()
   }
 
   /** Gives what has gone wrong until the end of its answer; a farewell that comes behind that is for the next message. */

@@ -320,6 +320,33 @@ test('sequences go on behind the rows of a peer that was removed', { tags: 'slow
   await expect(sql(b, "select alopex_set_consistency('cp')")).rejects.toThrow('was removed')
 })
 
+test("a replica's door shows a write whose session has ended right behind it", {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
+  const start = nodeStarter()
+  const a = await start('a', '--mode', 'primary', '--replication', 'async')
+  await sql(a, 'create table t (id int primary key)')
+  const b = await start('b', '--mode', 'replica', ...following(a))
+  const ending = await connect(a)
+  const missed: number[] = []
+  let [next, written] = [0, 0]
+  const write = async (): Promise<void> => {
+    while (written < rounds(300, 2000)) {
+      const id = next++
+      const statements = [{ sql: `insert into t values (${id})` }]
+      if ((await http(b, 'POST /v1/transaction', { statements })).status !== 200) continue
+      written++
+      if ((await query(b, `select 1 / count(*) from t where id = ${id}`)).status === 400) missed.push(id)
+    }
+  }
+  const writing = Promise.all([write(), write(), write()])
+  while (written < rounds(300, 2000))
+    await ending.query("select pg_terminate_backend(pid) from pg_stat_activity where query = 'commit'")
+  await writing
+  expect(missed).toEqual([])
+})
+
 test("a replica's door says to try again only where nothing was written", {
   tags: 'slow',
   timeout: LIMIT_MS,
