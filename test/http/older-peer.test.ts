@@ -1,9 +1,9 @@
-/** A node that writes apart, and is started on an older copy of its folder. */
+/** A node that writes apart, and is started on an older copy of its folder; or freezes on the way back. */
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hasBeenAt, sightingOf, withNewRun } from '../../server/cluster/shapes/runs.ts'
-import { ask, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
+import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
 
 const NONE = { epoch: 'e', own: [], seen: {} }
@@ -98,5 +98,23 @@ test('so does a copy from before the nodes parted', { tags: 'slow', timeout: LIM
   await writeBoth(a, b)
   await endsOnCopy(b)
   await b.start()
+  await reunite(a, b)
+})
+
+test('a peer that freezes on the way back ends the attempt', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await part()
+  await writeBoth(a, b)
+  // It keeps that peer from answering the request to take no more writes.
+  const open = await connect(b)
+  await open.query('begin; insert into t values (2)')
+  const attempt = ask(a, "select alopex_set_consistency('cp')").catch((error: Error) => error)
+  await until(async () => (await ask(b, "select from pg_stat_activity where wait_event_type = 'Lock'")).length > 0)
+  process.kill(b.pid, 'SIGSTOP')
+  expect(await attempt).toMatchObject({ code: '57P03', message: 'the node "b" cannot be reached' })
+  await ask(a, 'update t set id = id')
+  process.kill(b.pid, 'SIGCONT')
+  await open.query('rollback')
+  await writeBoth(a, b)
   await reunite(a, b)
 })

@@ -639,14 +639,14 @@ export class Helm {
     const { secret } = this.#identity!
     // Nobody stops writing for an attempt that cannot succeed.
     await this.#refusePrepared()
-    await Promise.all(peers.others.map((peer) => peers.requireAnswer(peer)))
-    await peers.refuseDeadLetters()
+    await peers.whileAllAnswer(() => Promise.all(peers.others.map((peer) => peers.requireAnswer(peer))))
+    await peers.whileAllAnswer(() => peers.refuseDeadLetters())
     this.#steering.writes = 'none'
     try {
       const asked = [peers.drain(), ...peers.others.map((peer) => askOnce(peer, secret, { kind: 'freeze' }))]
-      await Promise.allSettled(asked)
+      await peers.whileAllAnswer(() => Promise.allSettled(asked))
       const given = await Promise.all(asked)
-      await peers.level()
+      await peers.whileAllAnswer((givenUp) => peers.level(givenUp))
       await this.#refusePrepared()
       this.#note({ isFrozen: true, reunion: { given, needsAll } })
     } catch (error) {

@@ -16,7 +16,7 @@ import { type Line, Transport } from '../../sync/transport.ts'
 import type { Apart, Identity, Member, Runs, Sighting } from '../members/identity.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import type { NodeOptions } from '../options.ts'
-import { askOnce, Call } from './calls.ts'
+import { askOnce, Call, outOfReach } from './calls.ts'
 import { type LastValues, OwnDatabase, POLICY } from './databases.ts'
 import type { State } from './helm.ts'
 import { hasBeenAt, sightingOf, type Told, withNewRun } from './runs.ts'
@@ -243,12 +243,25 @@ export class Peers {
     return values
   }
 
+  /** Throws 57P03 once a peer has gone silent: `work` would wait for it for long, while nobody writes. */
+  async whileAllAnswer<T>(work: (givenUp: AbortSignal) => Promise<T>): Promise<T> {
+    const over = new AbortController()
+    const watch = async (member: Member): Promise<never> => {
+      while (await this.isThere(member)) await sleep(LOOK_MS, undefined, { signal: over.signal })
+      throw outOfReach(member.name)
+    }
+    try {
+      return await Promise.race([work(AbortSignal.any([over.signal, this.#closing.signal])), ...this.others.map(watch)])
+    } finally {
+      over.abort()
+    }
+  }
+
   /** Until every row of every peer is in this node's tables. */
-  async level(): Promise<void> {
+  async level(givenUp: AbortSignal): Promise<void> {
     for (const [{ name, ledger }, exchange] of this.#exchanges) {
       try {
-        if (this.others.length > 0)
-          await waitForPeers(exchange, this.others.map(peerIdOf), LEVEL_MS, this.#closing.signal)
+        if (this.others.length > 0) await waitForPeers(exchange, this.others.map(peerIdOf), LEVEL_MS, givenUp)
         const left = await ledger.database.query('SELECT FROM alopex_sync.unapplied LIMIT 1')
         if (left.length > 0) throw Object.assign(new Error('there are dead letters'), { code: 'unapplied' })
       } catch (error) {
