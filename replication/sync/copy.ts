@@ -123,7 +123,12 @@ export function record(
         notes[i + 1]?.alteration,
       )
     if (values === undefined) continue
-    recordRow(draft, notes.slice(from, i + 1), values, rulesBefore(notes.slice(i + 1), rules))
+    recordRow(
+      draft,
+      notes.slice(from, i + 1),
+      values,
+      stillCounting(draft, rulesBefore(notes.slice(i + 1), rules), rules),
+    )
     from = i + 1
   }
   const rest = notes.slice(from)
@@ -177,6 +182,15 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
     if (earlier.delete(alteration.to)) earlier.set(alteration.column, 'last writer')
     return earlier
   }, rules)
+
+/** A counter that was none between two ticks has stayed one. A plain write would drop the peers' counts, which their next ones repeat in full. */
+const stillCounting = ({ shown }: Draft, then: Rules, now: Rules): Rules =>
+  new Map(
+    Array.from(then, ([name, rule]) => [
+      name,
+      now.get(name) === 'counter' && writesOf(shown, name, 'count').length > 0 ? 'counter' : rule,
+    ]),
+  )
 
 const beforeCounting = (rules: Rules, columns: readonly string[]): Rules =>
   new Map([...rules].map(([name, rule]) => [name, rule === 'counter' && columns.includes(name) ? 'last writer' : rule]))

@@ -248,3 +248,19 @@ test('a counter counts once where MERGE moves its row', async () => {
   await inSync(a)
   expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('11,100 12,10')
 })
+
+test.each([
+  'ALTER TABLE t RESET (alopex.sync); UPDATE t SET c = c + 5; ALTER TABLE t SET (alopex.sync = on)',
+  'UPDATE t SET c = c + 5; ALTER TABLE t RESET (alopex.sync); ALTER TABLE t SET (alopex.sync = on)',
+  'ALTER TABLE t RESET (alopex.sync_counters); UPDATE t SET c = c + 5',
+])('a counter that is none between two ticks: %s', async (between) => {
+  const [a, b] = await pair(
+    "CREATE TABLE t (id int PRIMARY KEY, c int) WITH (alopex.sync = on, alopex.sync_counters = 'c')",
+  )
+  await a.sql('INSERT INTO t VALUES (1, 1000)')
+  await inSync(a)
+  await a.sql('UPDATE t SET c = c + 30')
+  await b.database.execute(`${between}; ALTER TABLE t SET (alopex.sync_counters = 'c')`)
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT c FROM t')).toEqual([[1035]])
+})

@@ -89,6 +89,14 @@ export async function setSync(ddl: Ddl, oid: Oid, options: readonly Node[], isRe
     ...after.counters.filter((column) => !before.counters.includes(column)),
   ]
   if (joining?.length !== 0) await run(ddl, noteRows(ddl, current(ddl, oid), 'found', joining))
+  const retired = [
+    ...(before?.counters.filter((column) => !after.counters.includes(column)) ?? []),
+    ...(before?.sets.filter((column) => !after.sets.includes(column)) ?? []),
+  ].filter((column) => !after.except.includes(column))
+  for (const column of retired)
+    warning(ddl, '01000', `changes of "${column}" in "${table.name}" no longer add up`, {
+      hint: "Write to it only once all peers have synced and said the same: else a peer's change may count twice. A list takes the place of the one before.",
+    })
   if (before === undefined) await warnOfOtherKeys(ddl, current(ddl, oid))
   if (before === undefined && key.length === 1 && isSerial(ddl, key[0]!))
     warning(ddl, '01000', `peers will give the same "${key[0]!.name}" to different rows of "${table.name}"`, {
@@ -129,7 +137,9 @@ export function requireSyncKept(ddl: Ddl, before: RelationRow): void {
   const declaration = declarationOf(before)
   if (declaration === undefined) return
   const refuse = (what: string) =>
-    sqlError('0A000', `cannot ${what} of "${before.name}" while it syncs`, { hint: 'RESET (alopex.sync) first.' })
+    sqlError('0A000', `cannot ${what} of "${before.name}" while it syncs`, {
+      hint: 'Sync with all peers, then RESET (alopex.sync).',
+    })
   if (!isKeyKept(ddl, before, after)) throw refuse('change the primary key')
   const named = [...declaration.counters, ...declaration.sets, ...declaration.except]
   for (const { name, number, dropped } of before.columns) {
