@@ -1,4 +1,4 @@
-/** A node that writes apart, and is started on an older copy of its folder; or freezes on the way back. */
+/** A node that writes apart, and is started on an older copy of its folder; or freezes during a switch. */
 import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
@@ -117,4 +117,20 @@ test('a peer that freezes on the way back ends the attempt', { tags: 'slow', tim
   await open.query('rollback')
   await writeBoth(a, b)
   await reunite(a, b)
+})
+
+test('so does a replica that freezes on the way there', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await untilAnswer(a, "select count(*)::int from alopex_nodes where state = 'streaming'", [[1]])
+  const open = await connect(a)
+  await open.query('begin; lock table t')
+  const attempt = ask(a, "select alopex_set_consistency('ap')").catch((error: Error) => error)
+  await until(async () => (await ask(a, "select from pg_stat_activity where wait_event_type = 'Lock'")).length > 0)
+  process.kill(b.pid, 'SIGSTOP')
+  await open.query('rollback')
+  expect(await attempt).toMatchObject({ code: '57P03', message: 'the node "b" cannot be reached' })
+  await ask(a, 'insert into t values (0)')
+  process.kill(b.pid, 'SIGCONT')
+  await until(() => part().then(() => true))
+  await writeBoth(a, b)
 })

@@ -1,4 +1,5 @@
 /** Nodes ask each other's helm where clients connect, as members: that way is open whatever shape either has. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type pg from 'pg'
 import { SHAPES_VERSION, versionOf } from '../../../replication/transport/version.ts'
 import { type SqlError, sqlError } from '../../../sql/types/error.ts'
@@ -8,6 +9,9 @@ import type { Answers, Request } from './helm.ts'
 
 /** The longest request lets peers exchange all that they have written. */
 const ANSWER_MS = 3_600_000
+/** A node that is only slow must not be taken for gone: what it alone has would be left behind. */
+const LAST_CALL_MS = 20_000
+const WATCH_MS = 1000
 
 export class Call {
   readonly #to: Contact
@@ -67,5 +71,30 @@ export async function askOnce<R extends Request>(
     return await call.ask(request)
   } finally {
     call.close()
+  }
+}
+
+export const answersAtAll = (to: Contact, secret: string): Promise<boolean> =>
+  askOnce(to, secret, { kind: 'state' }, LAST_CALL_MS).then(
+    () => true,
+    () => false,
+  )
+
+/** Throws 57P03 once one of the nodes has gone silent: `work` would wait for it for long, while nobody writes. */
+export async function whileAllAnswer<N extends Contact, T>(
+  nodes: readonly N[],
+  isThere: (node: N) => Promise<boolean>,
+  work: (givenUp: AbortSignal) => Promise<T>,
+): Promise<T> {
+  const over = new AbortController()
+  const watch = async (node: N): Promise<never> => {
+    do await sleep(WATCH_MS, undefined, { signal: over.signal })
+    while (await isThere(node))
+    throw outOfReach(node.name)
+  }
+  try {
+    return await Promise.race([work(over.signal), ...nodes.map(watch)])
+  } finally {
+    over.abort()
   }
 }

@@ -32,7 +32,7 @@ import type { NodeOptions } from '../options.ts'
 import { whileClaimed } from '../store/claim.ts'
 import { connectAsMember, copyAnew, isUnfinished, joinCluster, PIECE_MS } from '../store/copy.ts'
 import { giveStore, type Piece, type StoreFile } from '../store/pieces.ts'
-import { askOnce, outOfReach, refuseOlder } from './calls.ts'
+import { answersAtAll, askOnce, outOfReach, refuseOlder, whileAllAnswer } from './calls.ts'
 import { type LastValues, OwnDatabase, RESTING } from './databases.ts'
 import { type Division, divide, type Invitation, type Parent } from './divide.ts'
 import { Intake, type Progress } from './intake.ts'
@@ -480,7 +480,12 @@ export class Helm {
         for (const each of await database.restSubscriptions()) resting.push(`${database.name}.${each}`)
         await declare(database)
       })
-      await Promise.all([node.flush(), ...members.slice(1).map((each) => askOnce(each, secret, { kind: 'catch up' }))])
+      const others = members.slice(1)
+      await whileAllAnswer(
+        others,
+        (each) => answersAtAll(each, secret),
+        () => Promise.all([node.flush(), ...others.map((each) => askOnce(each, secret, { kind: 'catch up' }))]),
+      )
       await this.#inEach((database) => database.refusePrepared('be written apart'))
       if (node.members().length !== members.length) throw changingShape()
     } catch (error) {

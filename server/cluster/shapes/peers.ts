@@ -16,7 +16,7 @@ import { type Line, Transport } from '../../sync/transport.ts'
 import type { Apart, Identity, Member, Runs, Sighting } from '../members/identity.ts'
 import { type Card, SILENCE_MS } from '../members/roster.ts'
 import type { NodeOptions } from '../options.ts'
-import { askOnce, Call, outOfReach } from './calls.ts'
+import { answersAtAll, askOnce, Call, whileAllAnswer } from './calls.ts'
 import { type LastValues, OwnDatabase, POLICY } from './databases.ts'
 import type { State } from './helm.ts'
 import { hasBeenAt, sightingOf, type Told, withNewRun } from './runs.ts'
@@ -24,8 +24,6 @@ import { hasBeenAt, sightingOf, type Told, withNewRun } from './runs.ts'
 const TICK_MS = 500
 const LOOK_MS = 1000
 const GONE_MS = SILENCE_MS + LOOK_MS
-/** A peer that is only slow must not be taken for gone: what it alone has would be left behind. */
-const LAST_CALL_MS = 20_000
 /** For peers to exchange what they have, when they become one again. */
 const LEVEL_MS = 600_000
 /** What mends a dead letter may be on its way. */
@@ -243,18 +241,12 @@ export class Peers {
     return values
   }
 
-  /** Throws 57P03 once a peer has gone silent: `work` would wait for it for long, while nobody writes. */
-  async whileAllAnswer<T>(work: (givenUp: AbortSignal) => Promise<T>): Promise<T> {
-    const over = new AbortController()
-    const watch = async (member: Member): Promise<never> => {
-      while (await this.isThere(member)) await sleep(LOOK_MS, undefined, { signal: over.signal })
-      throw outOfReach(member.name)
-    }
-    try {
-      return await Promise.race([work(AbortSignal.any([over.signal, this.#closing.signal])), ...this.others.map(watch)])
-    } finally {
-      over.abort()
-    }
+  whileAllAnswer<T>(work: (givenUp: AbortSignal) => Promise<T>): Promise<T> {
+    return whileAllAnswer(
+      this.others,
+      (member) => this.isThere(member),
+      (givenUp) => work(AbortSignal.any([givenUp, this.#closing.signal])),
+    )
   }
 
   /** Until every row of every peer is in this node's tables. */
@@ -300,10 +292,7 @@ export class Peers {
     if (id === this.#identity().id) return true
     while (!this.#heard.has(id) && Date.now() - this.#openedAt < 2 * GONE_MS) await sleep(TICK_MS)
     if (Date.now() - (this.#heard.get(id)?.at ?? 0) < GONE_MS) return true
-    const call = new Call(member, this.#identity().secret, LAST_CALL_MS)
-    const state = await call.ask({ kind: 'state' }).catch(() => undefined)
-    call.close()
-    return state !== undefined
+    return await answersAtAll(member, this.#identity().secret)
   }
 
   /** It takes writes, as far as this node has heard. */
