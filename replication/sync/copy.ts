@@ -123,12 +123,7 @@ export function record(
         notes[i + 1]?.alteration,
       )
     if (values === undefined) continue
-    recordRow(
-      draft,
-      notes.slice(from, i + 1),
-      values,
-      stillCounting(draft, rulesBefore(notes.slice(i + 1), rules), rules),
-    )
+    recordRow(draft, notes.slice(from, i + 1), values, rulesBefore(notes.slice(i + 1), rules))
     from = i + 1
   }
   const rest = notes.slice(from)
@@ -182,15 +177,6 @@ const rulesBefore = (notes: readonly Note[], rules: Rules): Rules =>
     if (earlier.delete(alteration.to)) earlier.set(alteration.column, 'last writer')
     return earlier
   }, rules)
-
-/** A counter that was none between two ticks has stayed one. A plain write would drop the peers' counts, which their next ones repeat in full. */
-const stillCounting = ({ shown }: Draft, then: Rules, now: Rules): Rules =>
-  new Map(
-    Array.from(then, ([name, rule]) => [
-      name,
-      now.get(name) === 'counter' && writesOf(shown, name, 'count').length > 0 ? 'counter' : rule,
-    ]),
-  )
 
 const beforeCounting = (rules: Rules, columns: readonly string[]): Rules =>
   new Map([...rules].map(([name, rule]) => [name, rule === 'counter' && columns.includes(name) ? 'last writer' : rule]))
@@ -346,9 +332,8 @@ function recordRow(draft: Draft, notes: readonly Note[], values: Values, rules: 
   const hadLost = !wasThere && writesOf(draft.shown, ROW, 'value').some(({ value }) => value === THERE)
   const isWritten = isNew || notes.some(({ operation }) => operation !== 'check')
   const last = notes.at(-1)
-  const isDeleted =
-    !wasThere || notes.some(({ operation, otherKey }) => operation === 'delete' && otherKey === undefined)
-  if (inserted !== undefined && isDeleted && !hadLost) clearUnseen(draft, rules)
+  // A delete and an insert between two ticks are how programs replace a row: no peer has seen it go.
+  if (inserted !== undefined && !wasThere && !hadLost) clearUnseen(draft, rules)
   let isChanged = isNew || changes.length > 0
   for (const [column, rule] of rules) {
     const value = values.get(column)
@@ -404,11 +389,31 @@ function clearUnseen(draft: Draft, rules: Rules): void {
   const unseen = draft.writes.filter((write) => !shown.has(nameOf(write)) || !rules.has(write.column))
   // A peer's change is still to be applied: they may be of that row.
   if (unseen.some((write) => write.column === ROW && !shown.has(nameOf(write)))) return
-  const left = unseen.filter(({ column }) => column !== ROW && !isMark(column))
-  draft.remove(left)
-  for (const name of new Set(left.map(({ column }) => column)))
-    if (!rules.has(name) && winnerOf(draft.writes, CLEARED + name) === undefined)
-      draft.add({ column: CLEARED + name, kind: 'value', value: null, at: 0, rank: DEFAULT_RANK })
+  const columns = new Set(unseen.map(({ column }) => column).filter((column) => column !== ROW && !isMark(column)))
+  for (const name of columns) {
+    const held = unseen.filter(({ column }) => column === name)
+    // A set's start stays through a peer's insert, and a writer's next count goes on from its last.
+    draft.remove(held.filter(({ kind, value }) => kind === 'item' || (kind === 'value' && value !== '{}')))
+    const counts = writesOf(held, name, 'count')
+    for (const each of counts) {
+      const reset = lastReset(draft.writes, each)
+      if (reset?.of?.serial === each.serial && areEqual('counter', reset.value, each.value)) continue
+      const of = { writer: each.writer, serial: each.serial }
+      draft.add({
+        column: name,
+        kind: 'reset',
+        value: each.value,
+        at: Math.max(draft.author.now, each.at + 1),
+        rank: 0,
+        of,
+      })
+    }
+    const blank = { kind: 'value', at: 0, rank: DEFAULT_RANK } as const
+    if (counts.length > 0) draft.add({ ...blank, column: name, value: '0' })
+    else if (!rules.has(name) && winnerOf(draft.writes, CLEARED + name) === undefined)
+      draft.add({ ...blank, column: CLEARED + name, value: null })
+  }
+  draft.shown = draft.shown.filter((write) => shown.has(nameOf(write)))
 }
 
 function writeSet(draft: Draft, column: string, value: string | null, at: number, isNew: boolean): void {

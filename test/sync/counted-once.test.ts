@@ -249,18 +249,31 @@ test('a counter counts once where MERGE moves its row', async () => {
   expect((await agreed([a, b], 'TABLE t ORDER BY id')).join(' ')).toBe('11,100 12,10')
 })
 
-test.each([
-  'ALTER TABLE t RESET (alopex.sync); UPDATE t SET c = c + 5; ALTER TABLE t SET (alopex.sync = on)',
-  'UPDATE t SET c = c + 5; ALTER TABLE t RESET (alopex.sync); ALTER TABLE t SET (alopex.sync = on)',
-  'ALTER TABLE t RESET (alopex.sync_counters); UPDATE t SET c = c + 5',
-])('a counter that is none between two ticks: %s', async (between) => {
+test('a column that stops being a counter is warned of', async () => {
+  const node = await startNode(
+    'a',
+    {},
+    "CREATE TABLE t (id int PRIMARY KEY, c int, d int) WITH (alopex.sync = on, alopex.sync_counters = 'c')",
+  )
+  const client = await node.database.pool.connect()
+  const told: unknown[] = []
+  client.on('notice', ({ message }) => told.push(message))
+  for (const list of ['c, d', 'd']) await client.query(`ALTER TABLE t SET (alopex.sync_counters = '${list}')`)
+  client.release()
+  expect(told).toEqual(['changes of "c" in "t" no longer add up'])
+})
+
+test('what both peers do to a counter while it does not sync counts once', async () => {
   const [a, b] = await pair(
     "CREATE TABLE t (id int PRIMARY KEY, c int) WITH (alopex.sync = on, alopex.sync_counters = 'c')",
   )
-  await a.sql('INSERT INTO t VALUES (1, 1000)')
+  await a.sql('INSERT INTO t VALUES (1, 15)')
   await inSync(a)
-  await a.sql('UPDATE t SET c = c + 30')
-  await b.database.execute(`${between}; ALTER TABLE t SET (alopex.sync_counters = 'c')`)
+  for (const node of [a, b])
+    await node.database.execute(`ALTER TABLE t RESET (alopex.sync); UPDATE t SET c = c * 100;
+      ALTER TABLE t SET (alopex.sync = on); ALTER TABLE t SET (alopex.sync_counters = 'c')`)
   await inSync(a)
-  expect(await agreed([a, b], 'SELECT c FROM t')).toEqual([[1035]])
+  await a.sql('UPDATE t SET c = c + 1')
+  await inSync(a)
+  expect(await agreed([a, b], 'SELECT c FROM t')).toEqual([[1501]])
 })
