@@ -574,7 +574,7 @@ test('options of storage, periods and ignored keys cost no table', async () => {
     CREATE TABLE a (id int, ignored int, KEY k (ignored DESC) COMMENT 'x' IGNORED) ENGINE=Aria AUTO_INCREMENT=7
       DEFAULT CHARSET=utf8mb4 PAGE_CHECKSUM=1 ${'`page_compressed`'}='ON' COMMENT='a b=1' UNION=(x,y) DATA DIRECTORY='/a/b';
     INSERT INTO a VALUES (1,2);
-    CREATE TABLE p (id int, s date, e date, PERIOD FOR p (s, e), PRIMARY KEY (id,p WITHOUT OVERLAPS)) STATS_PERSISTENT=1;
+    CREATE TABLE p (id int, s date, e date, PERIOD FOR p (s, e), PRIMARY KEY (id,p WITHOUT OVERLAPS)) ENGINE=InnoDB, DEFAULT CHARSET=utf8,STATS_PERSISTENT=1;
     INSERT INTO p VALUES (1,'2020-01-01','2021-01-01'),(1,'2021-01-01','2022-01-01');
     CREATE TABLE v (id int, s datetime GENERATED ALWAYS AS ROW START, e datetime GENERATED ALWAYS AS ROW END,
       PERIOD FOR SYSTEM_TIME (s, e)) WITH SYSTEM VERSIONING;

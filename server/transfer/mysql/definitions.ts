@@ -104,6 +104,8 @@ export function definitionsOf(text: string): Definitions {
     left.push('its system versioning: changed rows are not kept')
     options = options.slice(0, versioning[0]) + options.slice(versioning[1])
   }
+  for (const { index } of masked(`(${options}`).matchAll(/,/g))
+    options = `${options.slice(0, index - 1)} ${options.slice(index)}`
   for (const { index, 0: option } of [...masked(`(${options}`).matchAll(STORAGE_OPTION)].toReversed())
     options = options.slice(0, index - 1) + options.slice(index - 1 + option.length)
   return { rest: text.slice(0, from) + kept.join(',') + options, written, checks, left }
