@@ -3,6 +3,7 @@ import { cpSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
 import { hasBeenAt, sightingOf, withNewRun } from '../../server/cluster/shapes/runs.ts'
+import { Config, Database } from '../../server/library/alopex.ts'
 import { ask, connect, following, LIMIT_MS, nodeStarter, until, untilAnswer } from '../support/cluster.ts'
 import type { TestServer } from '../support/server.ts'
 
@@ -11,7 +12,8 @@ const NONE = { epoch: 'e', own: [], seen: {} }
 test('a folder has been wherever it was seen, and its copy has not', () => {
   const first = withNewRun(NONE, 'a', 0)
   const second = withNewRun(first, 'b', 10)
-  const [early, late] = [sightingOf({ ...first, progress: 10 }), sightingOf({ ...second, progress: 10 })]
+  const [early, late] = [sightingOf({ ...first, progress: 10 }), sightingOf({ ...second, progress: 11 })]
+  expect(sightingOf({ ...second, progress: 10 })).toEqual(early)
   for (const seen of [undefined, early, late]) expect(hasBeenAt({ ...second, progress: 12 }, seen)).toBe(true)
   expect(hasBeenAt({ ...withNewRun(first, 'of a stopped node', 10), progress: 99 }, late)).toBe(false)
   expect(hasBeenAt({ ...withNewRun(first, 'of a running node', 9), progress: 99 }, early)).toBe(false)
@@ -51,6 +53,16 @@ async function endsOnCopy(node: TestServer): Promise<void> {
   // It may have opened its port by then, or not.
   await Promise.allSettled([node.start()])
   await until(async () => node.hasFailed && node.said.includes("is an older copy of this node's folder"))
+  const program = await Database.open(Config.default().path(node.folder).database('postgres'))
+  expect(await program.query('table t')).toEqual([])
+  await expect
+    .poll(() =>
+      program
+        .execute('insert into t values (7) on conflict (id) do update set id = 7')
+        .catch((error: Error) => error.message),
+    )
+    .toContain('no writes')
+  await program.close()
   rmSync(node.folder, { recursive: true })
   renameSync(`${node.folder}-own`, node.folder)
 }
@@ -68,12 +80,32 @@ test('the first peer ends on an older copy, and goes on with its own folder', { 
   copyOf(a)
   await a.start()
   await writeBoth(a, b)
+  await until(async () => JSON.parse(readFileSync(join(b.folder, 'node.json'), 'utf8')).runs.seen[1]?.number === 2)
   await endsOnCopy(a)
   await a.start()
   await reunite(a, b)
 })
 
-test('so does a copy of a running peer, which can then be removed', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+test('a program reads a copy, and takes nothing away from the node', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+  const { a, b, part } = await peers()
+  await part()
+  await a.stop()
+  copyOf(a)
+  await untilAnswer(b, 'insert into t values (1) returning id', [[1]])
+  const copy = await Database.open(Config.default().path(`${a.folder}-copy`).database('postgres'))
+  await expect(copy.execute('insert into t values (7)')).rejects.toThrow('takes no writes')
+  expect(await copy.query('select count(*)::int as n from t, pg_sleep(2)')).toEqual([{ n: 0 }])
+  await copy.close()
+  await a.start()
+  await untilAnswer(a, 'table t', [[1]])
+  await writeBoth(a, b)
+  await reunite(a, b)
+})
+
+test('a peer ends on a copy that was made while it ran, and can then be removed', {
+  tags: 'slow',
+  timeout: LIMIT_MS,
+}, async () => {
   const { a, b, part } = await peers()
   await part()
   process.kill(a.pid, 'SIGSTOP')
@@ -88,7 +120,7 @@ test('so does a copy of a running peer, which can then be removed', { tags: 'slo
   await reunite(b)
 })
 
-test('so does a copy from before the nodes parted', { tags: 'slow', timeout: LIMIT_MS }, async () => {
+test('so it does on a copy from before the nodes parted', { tags: 'slow', timeout: LIMIT_MS }, async () => {
   const { a, b, part } = await peers()
   await b.stop()
   copyOf(b)

@@ -67,6 +67,8 @@ export interface Runs {
   readonly epoch: string
   /** The last ones, oldest first. */
   readonly own: readonly Run[]
+  /** Of the folder in which the last one began. A copy has another. */
+  readonly inode?: string
   /** By the other peers' ids. */
   readonly seen: Readonly<Record<number, Sighting>>
 }

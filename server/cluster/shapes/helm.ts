@@ -100,6 +100,7 @@ export class Helm {
   #isBusy = false
   readonly #closing = new AbortController()
   #isShapeless = false
+  #onlyReads = false
   #divisions = 0
   /** Closing one shape and opening the next. */
   #changing: Promise<unknown> = Promise.resolve()
@@ -555,11 +556,14 @@ export class Helm {
   }
 
   async #openPeers(): Promise<void> {
-    const peers = new Peers(
-      this.#options,
-      () => this.#identity!,
-      (runs) => this.#noteRuns(runs),
-    )
+    const peers = new Peers(this.#options, () => this.#identity!, {
+      noteRuns: (runs) => this.#noteRuns(runs),
+      onlyRead: () => {
+        this.#onlyReads = true
+        this.#steering.writes = 'none'
+      },
+    })
+    if (peers.isProgramOnCopy) return
     this.#peers = peers
     this.#steering.peers = () => peers.nodes(this.#state())
     await peers.open((member) => {
@@ -590,7 +594,8 @@ export class Helm {
     const identity = { ...this.#identity!, apart: { ...this.#identity!.apart!, ...change } }
     this.#write(identity)
     const { id, apart } = identity
-    this.#steering.writes = apart.isFrozen === true || apart.removed.includes(id) ? 'none' : 'synced tables'
+    this.#steering.writes =
+      this.#onlyReads || apart.isFrozen === true || apart.removed.includes(id) ? 'none' : 'synced tables'
   }
 
   #heard(from: Member, state: State, isFresh: boolean): void {

@@ -4,6 +4,7 @@
  */
 import { createHmac, randomBytes } from 'node:crypto'
 import { setMaxListeners } from 'node:events'
+import { statSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { isNodeId } from '../../../replication/sync/message.ts'
 import type { ClusterNode } from '../../../sql/session/nodes/cluster.ts'
@@ -38,6 +39,13 @@ export const peerIdOf = ({ id, name }: Pick<Member, 'id' | 'name'>): string => (
 /** `look` is called before a peer is asked, and gives who hears the answer. */
 export type Look = (member: Member) => (state: State) => void
 
+export interface PeersHost {
+  /** Throws where the disk refuses. */
+  noteRuns(runs: Runs): void
+  /** A program has found its folder to be an older copy. A server ends instead. */
+  onlyRead(): void
+}
+
 export class Peers {
   readonly #options: NodeOptions
   readonly #identity: () => Identity
@@ -48,14 +56,17 @@ export class Peers {
   readonly #loops: Promise<void>[] = []
   readonly #calls: Call[] = []
   readonly #openedAt = Date.now()
-  readonly #writeRuns: (runs: Runs) => void
+  readonly #host: PeersHost
+  #isOlderCopy = false
   /** undefined until this run is among them. */
   #runs: Runs | undefined
   #kept: Runs | undefined
+  /** Peers that were on an older copy of their folder when they last answered. */
+  readonly #older = new Set<number>()
 
-  constructor(options: NodeOptions, identity: () => Identity, writeRuns: (runs: Runs) => void) {
+  constructor(options: NodeOptions, identity: () => Identity, host: PeersHost) {
     this.#options = options
-    this.#writeRuns = writeRuns
+    this.#host = host
     this.#identity = identity
     // A loop for each database and each peer waits on it.
     setMaxListeners(0, this.#closing.signal)
@@ -79,6 +90,16 @@ export class Peers {
   }
   get #progress(): number {
     return [...this.#exchanges.keys()].reduce((sum, { ledger }) => sum + ledger.sequence, 0)
+  }
+
+  /** Such a one, like `export --from`, only reads: the peers would send it what the node itself then never gets. */
+  get isProgramOnCopy(): boolean {
+    const { runs } = this.#identity()
+    const known = runs?.epoch === this.#apart.epoch ? runs.inode : undefined
+    return this.#options.isProgram && known !== undefined && known !== this.#inode
+  }
+  get #inode(): string {
+    return `${statSync(this.#options.folder, { bigint: true }).ino}`
   }
 
   async open(look: Look): Promise<void> {
@@ -137,15 +158,18 @@ export class Peers {
   readonly #asked = new Set<Member>()
 
   async #look(member: Member, call: Call, look: Look): Promise<void> {
-    if (this.#asked.has(member) || !this.members.includes(member)) return
+    if (this.#isOlderCopy || this.#asked.has(member) || !this.members.includes(member)) return
     this.#asked.add(member)
     const [hear, seen] = [look(member), this.#runs!.seen[member.id]]
     // That it does not answer shows in `nodes`.
     const from = { id: this.#identity().id, runs: this.told! }
     const state = await call.ask({ kind: 'state', from }).catch(() => undefined)
     this.#asked.delete(member)
-    if (state === undefined || this.#closing.signal.aborted || !this.members.includes(member)) return
-    if (!this.#isCurrent(member, state.runs, seen)) return
+    if (this.#closing.signal.aborted || !this.members.includes(member)) return
+    // Its port for clients may have changed, and the one for peers answer all the same.
+    if (state === undefined) return void (this.#older.has(member.id) || this.#reach(member))
+    if (!this.#isCurrent(member, state.runs, seen)) return void this.#older.add(member.id)
+    this.#older.delete(member.id)
     this.#heard.set(member.id, { at: Date.now(), state })
     hear(state)
     if (state.epoch === this.#apart.epoch && state.runs !== null) void this.#reach(member)
@@ -155,7 +179,7 @@ export class Peers {
     const { runs } = this.#identity()
     const { epoch } = this.#apart
     const before = runs?.epoch === epoch ? runs : { epoch, own: [], seen: {} }
-    const next = withNewRun(before, randomBytes(6).toString('hex'), this.#progress)
+    const next = withNewRun({ ...before, inode: this.#inode }, randomBytes(6).toString('hex'), this.#progress)
     // Nobody may see a run that the next start would not know of.
     this.#runs = this.#keep(next) ? next : before
   }
@@ -165,7 +189,7 @@ export class Peers {
     if (runs === this.#kept) return true
     this.#kept = runs
     try {
-      this.#writeRuns(runs)
+      this.#host.noteRuns(runs)
       return true
     } catch (error) {
       this.#options.log.warn(`could not note how far the nodes have come: ${(error as Error).message}`)
@@ -173,16 +197,20 @@ export class Peers {
     }
   }
 
-  /** False for a peer on an older copy of its folder. Where this node is one, it ends. `seen`: before the peer was asked. */
+  /** False for a peer on an older copy of its folder. Where this node is one, its server ends. `seen`: before the peer was asked. */
   #isCurrent({ id, name }: Member, told: State['runs'], seen: Sighting | undefined): boolean {
     const own = this.told!
+    if (this.#isOlderCopy) return false
     if (told?.epoch !== own.epoch) return true
     if (!hasBeenAt(own, told.seen[this.#identity().id])) {
-      const { log, folder } = this.#options
+      const { log, folder, isProgram } = this.#options
       log.fatal(
         `${folder} is an older copy of this node's folder: "${name}" has seen this node further on. Put the newest one back; or remove this node at another one (alopex-cli replication remove ${this.#identity().name})`,
       )
-      process.exit(1)
+      if (!isProgram) process.exit(1)
+      this.#isOlderCopy = true
+      this.#host.onlyRead()
+      return false
     }
     if (!hasBeenAt(told, seen)) return false
     const [now, last] = [sightingOf(told), this.#runs!.seen[id]]
@@ -194,7 +222,7 @@ export class Peers {
     return true
   }
 
-  /** So that each has seen the other's run before a row passes between them. */
+  /** A program that stands in for a node cannot be asked itself. */
   askedBy(id: number, told: Told): void {
     const member = this.others.find((each) => each.id === id)
     if (member !== undefined && this.#runs !== undefined && !this.#closing.signal.aborted)
@@ -222,7 +250,7 @@ export class Peers {
     const isKnown = hello?.type === 'hello' && this.others.some((member) => peerIdOf(member) === hello.node)
     const [, exchange] =
       [...this.#exchanges].find(([{ oid }]) => isKnown && hello.writer.endsWith(`/${this.#apart.epoch}_${oid}`)) ?? []
-    if (exchange === undefined || this.#closing.signal.aborted) line.cut()
+    if (exchange === undefined || this.#isOlderCopy || this.#closing.signal.aborted) line.cut()
     else exchange.accept(line)
   }
 

@@ -21,8 +21,9 @@ export const withNewRun = (runs: Runs, id: string, progress: number): Runs => ({
   own: [...runs.own, { number: (runs.own.at(-1)?.number ?? 0) + 1, id, progress }].slice(-RUNS_KEPT),
 })
 
+/** A run in which nothing has happened yet does not count: a copy that was started by mistake has then done no harm. */
 export function sightingOf({ own, progress }: Told): Sighting | undefined {
-  const run = own.at(-1)
+  const run = own.findLast((each) => each.progress < progress) ?? own[0]
   return run && { ...run, progress }
 }
 
