@@ -251,8 +251,12 @@ export class Exchange {
     }
   }
 
-  async forget(id: string): Promise<boolean> {
+  hangUp(id: string): void {
     for (const { node, line } of this.#connections) if (node === id) line.cut()
+  }
+
+  async forget(id: string): Promise<boolean> {
+    this.hangUp(id)
     return await this.#ledger.step((step) => forget(step, id))
   }
 

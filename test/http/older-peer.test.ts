@@ -20,9 +20,13 @@ test('a folder has been wherever it was seen, and its copy has not', () => {
   expect(hasBeenAt({ ...first, progress: 10 }, late)).toBe(false)
   expect(hasBeenAt({ ...NONE, progress: 0 }, early)).toBe(false)
 
-  let often = second
-  for (let n = 0; n < 500; n++) often = withNewRun(often, `${n}`, 12)
-  expect([often.own.length, hasBeenAt({ ...often, progress: 12 }, late)]).toEqual([100, true])
+  let [idle, busy] = [first, second]
+  for (let n = 0; n < 500; n++) [idle, busy] = [withNewRun(idle, `${n}`, 10), withNewRun(busy, `${n}`, 12 + n)]
+  expect([hasBeenAt({ ...idle, progress: 10 }, early), hasBeenAt({ ...idle, progress: 10 }, late)]).toEqual([
+    true,
+    false,
+  ])
+  expect([busy.own.length, hasBeenAt({ ...busy, progress: 600 }, late)]).toEqual([100, true])
 })
 
 async function peers() {

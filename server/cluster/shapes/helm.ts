@@ -141,6 +141,7 @@ export class Helm {
       case 'invite':
         return this.#byLeader(request, () => this.#invite())
       case 'consistency':
+        if (this.#onlyReads) throw sqlError('55000', "this is a copy of a node's folder, and is only read")
         // The others would answer for a cluster that it is no part of.
         if (this.#identity?.apart?.removed.includes(this.#identity.id)) throw sqlError('55000', REMOVED)
         return this.#byLeader(request, () => this.#alone(() => this.#switchTo(request)))
@@ -563,9 +564,14 @@ export class Helm {
         this.#steering.writes = 'none'
       },
     })
-    if (peers.isProgramOnCopy) return
-    this.#peers = peers
     this.#steering.peers = () => peers.nodes(this.#state())
+    if (peers.isProgramOnCopy) {
+      this.#onlyReads = true
+      return this.#options.log.error(
+        `${this.#options.folder} is a copy of a node's folder, and is only read. If the node has moved there, start its server on it once`,
+      )
+    }
+    this.#peers = peers
     await peers.open((member) => {
       const freezes = this.#freezes
       return (state) => this.#heard(member, state, freezes === this.#freezes)

@@ -61,8 +61,9 @@ export class Peers {
   /** undefined until this run is among them. */
   #runs: Runs | undefined
   #kept: Runs | undefined
-  /** Peers that were on an older copy of their folder when they last answered. */
-  readonly #older = new Set<number>()
+  /** By peer, as of its last word: neither it nor this node is on an older copy of its folder. */
+  readonly #areCurrent = new Map<number, boolean>()
+  #listensSince = Number.POSITIVE_INFINITY
 
   constructor(options: NodeOptions, identity: () => Identity, host: PeersHost) {
     this.#options = options
@@ -132,6 +133,7 @@ export class Peers {
     const host = network === undefined ? '127.0.0.1' : network.listen === '*' ? '0.0.0.0' : network.listen
     const failed = (error: Error): void => log.error({ err: error }, 'could not accept a peer')
     await this.#transport.listen(host, port, (line) => void this.#accept(line), failed)
+    this.#listensSince = performance.now()
     for (const exchange of this.#exchanges.values()) this.#every(TICK_MS, () => exchange.tick(true))
     this.#every(KEEP_MS, () => Promise.resolve(this.#keep(this.#runs!)))
     for (const member of this.others) {
@@ -167,12 +169,24 @@ export class Peers {
     this.#asked.delete(member)
     if (this.#closing.signal.aborted || !this.members.includes(member)) return
     // Its port for clients may have changed, and the one for peers answer all the same.
-    if (state === undefined) return void (this.#older.has(member.id) || this.#reach(member))
-    if (!this.#isCurrent(member, state.runs, seen)) return void this.#older.add(member.id)
-    this.#older.delete(member.id)
+    if (state === undefined) return void (this.#mayExchange(member) && this.#reach(member))
+    if (!this.#judge(member, state.runs, seen)) return
     this.#heard.set(member.id, { at: Date.now(), state })
     hear(state)
     if (state.epoch === this.#apart.epoch && state.runs !== null) void this.#reach(member)
+  }
+
+  /** One that cannot be asked, and has had the time to ask this node, is believed. */
+  #mayExchange({ id }: Member): boolean {
+    return !this.#isOlderCopy && (this.#areCurrent.get(id) ?? performance.now() - this.#listensSince > GONE_MS)
+  }
+
+  #judge(member: Member, told: State['runs'], seen: Sighting | undefined): boolean {
+    const isCurrent = this.#isCurrent(member, told, seen)
+    if (told !== null) this.#areCurrent.set(member.id, isCurrent)
+    for (const each of this.others.filter((other) => this.#isOlderCopy || (other.id === member.id && !isCurrent)))
+      for (const exchange of this.#exchanges.values()) exchange.hangUp(peerIdOf(each))
+    return isCurrent
   }
 
   #beginRun(): void {
@@ -180,8 +194,10 @@ export class Peers {
     const { epoch } = this.#apart
     const before = runs?.epoch === epoch ? runs : { epoch, own: [], seen: {} }
     const next = withNewRun({ ...before, inode: this.#inode }, randomBytes(6).toString('hex'), this.#progress)
+    // Where a server of an earlier release has run last, a program cannot tell whether it has a copy.
+    const begins = !this.#options.isProgram || before.own.length > 0
     // Nobody may see a run that the next start would not know of.
-    this.#runs = this.#keep(next) ? next : before
+    this.#runs = begins && this.#keep(next) ? next : before
   }
 
   /** False where the disk is full: the node serves all the same. */
@@ -225,15 +241,17 @@ export class Peers {
   /** A program that stands in for a node cannot be asked itself. */
   askedBy(id: number, told: Told): void {
     const member = this.others.find((each) => each.id === id)
-    if (member !== undefined && this.#runs !== undefined && !this.#closing.signal.aborted)
-      this.#isCurrent(member, told, undefined)
+    if (member === undefined || this.#runs === undefined || this.#closing.signal.aborted) return
+    const seen = this.#runs.seen[id]
+    // Its answer may have overtaken its question.
+    this.#judge(member, told, seen?.id === told.own.at(-1)?.id ? undefined : seen)
   }
 
   /** Throws 57P03, or 55000 for a peer on an older copy of its folder. */
   async requireAnswer(member: Member, timeoutMs?: number): Promise<void> {
     const seen = this.#runs!.seen[member.id]
     const state = await askOnce(member, this.#identity().secret, { kind: 'state' }, timeoutMs)
-    if (!this.#closing.signal.aborted && !this.#isCurrent(member, state.runs, seen))
+    if (!this.#closing.signal.aborted && !this.#judge(member, state.runs, seen))
       throw sqlError('55000', `the node "${member.name}" runs on an older copy of its folder`, {
         hint: 'Put the newest one back; or stop that node, and remove it.',
       })
@@ -247,10 +265,12 @@ export class Peers {
   /** The caller's writer says which database it means. */
   async #accept(line: Line): Promise<void> {
     const hello = await line.peek().catch(() => undefined)
-    const isKnown = hello?.type === 'hello' && this.others.some((member) => peerIdOf(member) === hello.node)
+    const isKnown =
+      hello?.type === 'hello' &&
+      this.others.some((member) => peerIdOf(member) === hello.node && this.#mayExchange(member))
     const [, exchange] =
       [...this.#exchanges].find(([{ oid }]) => isKnown && hello.writer.endsWith(`/${this.#apart.epoch}_${oid}`)) ?? []
-    if (exchange === undefined || this.#isOlderCopy || this.#closing.signal.aborted) line.cut()
+    if (exchange === undefined || this.#closing.signal.aborted) line.cut()
     else exchange.accept(line)
   }
 

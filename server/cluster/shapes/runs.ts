@@ -16,10 +16,11 @@ export interface Told extends Runs {
   readonly progress: number
 }
 
-export const withNewRun = (runs: Runs, id: string, progress: number): Runs => ({
-  ...runs,
-  own: [...runs.own, { number: (runs.own.at(-1)?.number ?? 0) + 1, id, progress }].slice(-RUNS_KEPT),
-})
+/** It takes the place of a run in which nothing has happened: a copy that is started again and again must not outlive the proof against it. */
+export function withNewRun(runs: Runs, id: string, progress: number): Runs {
+  const kept = runs.own.length > 1 && runs.own.at(-1)!.progress === progress ? runs.own.slice(0, -1) : runs.own
+  return { ...runs, own: [...kept, { number: (kept.at(-1)?.number ?? 0) + 1, id, progress }].slice(-RUNS_KEPT) }
+}
 
 /** A run in which nothing has happened yet does not count: a copy that was started by mistake has then done no harm. */
 export function sightingOf({ own, progress }: Told): Sighting | undefined {
