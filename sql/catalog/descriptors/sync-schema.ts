@@ -6,6 +6,8 @@
  *     a table ──triggers──▶ outbox ──tick──▶ rows ◀──▶ peers
  *        ▲────────────────────────────────────┴──▶ conflicts, unapplied
  */
+import { PAST_CASTS } from '../types/json-casts.ts'
+
 export const SYNC_SCHEMA = 'alopex_sync'
 export const SYNC_VERSION = 1
 /** Its arguments: the table's name among peers, its Declaration as JSON, the columns of its key. */
@@ -37,8 +39,6 @@ export const TEXT_FORMS: ReadonlyMap<string, string> = new Map([
   ['quote_all_identifiers', 'off'],
 ])
 
-/** While it is on, to_jsonb goes past users' casts to json: they could hide a key or a change, and would run with sync's rights. */
-export const PAST_CASTS = 'alopex_sync.past_casts'
 /** For SQL that notes rows, in which no function of a user's runs. */
 export const NOTE_SETTINGS: ReadonlyMap<string, string> = new Map([...TEXT_FORMS, [PAST_CASTS, 'on']])
 

@@ -4,6 +4,9 @@ import { OID, PG_CATALOG } from '../../types/oids.ts'
 import { FIRST_USER_OID } from '../builtin/bootstrap.ts'
 import type { Catalog, FunctionRow } from '../catalog.ts'
 
+/** While it is on, to_jsonb goes past these casts. Sync sets it: they could hide a key or a change, and would run with its rights. */
+export const PAST_CASTS = 'alopex_sync.past_casts'
+
 /** The function of a type's cast to json. Built-in types keep their JSON whatever casts they are given; those of extensions do not. */
 export function jsonCastOf(catalog: Catalog, type: Oid): FunctionRow | undefined {
   if (type < FIRST_USER_OID && catalog.typeRow(type)?.namespace === PG_CATALOG) return undefined
