@@ -21,7 +21,7 @@ async function wakesAsRemoved(old: TestServer, primary: TestServer): Promise<voi
   process.kill(old.pid, 'SIGCONT')
   await until(async () => old.said.includes('this node was removed'))
   await expect(ask(old, 'insert into t values (2)')).rejects.toThrow()
-  await expect(ask(old, 'select alopex_promote(true)')).rejects.toThrow(/was removed|starting up|terminat/)
+  await expect(ask(old, 'select alopex_promote(true)')).rejects.toThrow(/was removed|starting up|terminat/i)
   await ask(primary, 'insert into t values (3)')
   expect(await ask(primary, 'table t order by 1')).toEqual([[1], [3]])
 }
@@ -30,11 +30,18 @@ test('after a promotion by force it takes no more writes', { timeout: LIMIT_MS }
   const { start, nodes } = await cluster('b')
   const [old, b] = nodes as [TestServer, TestServer]
   process.kill(old.pid, 'SIGSTOP')
-  await until(async () => (await ask(b, 'select alopex_promote(true)')).length === 1)
+  // The session may end before its answer.
+  await until(() =>
+    ask(b, 'select alopex_promote(true)').then(
+      () => true,
+      (error: Error) => error.message === 'this node is the primary',
+    ),
+  )
   await untilAnswer(b, 'select pg_is_in_recovery()', [[false]])
   await start('c', '--mode', 'replica', ...following(b))
   await wakesAsRemoved(old, b)
-  await untilAnswer(old, 'table t', [[1]])
+  // It takes a new copy first where a message of the new primary was still waiting for it.
+  await untilAnswer(old, 'select n from t where n < 3', [[1]])
   await expect(ask(old, 'insert into t values (2)')).rejects.toThrow('was removed')
 })
 
